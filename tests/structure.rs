@@ -23,6 +23,7 @@ const OTHER_SOURCES: [&str; 5] =
 fn crates_depend_one_way() {
     let allowed: &[(&str, &[&str])] = &[
         ("sim-core/files", &[]),
+        ("sim-core/output", &["files", "sim-core"]),
         ("sim-core/derive", &[]),
         ("sim-core/disk", &[]),
         ("sim-core/transport", &[]),
@@ -31,22 +32,23 @@ fn crates_depend_one_way() {
         ("models", &["sim-core"]),
         ("scenarios/import", &["checks", "files", "servers", "sim-core"]),
         ("checks/squall-checks", &["files", "sim-core"]),
-        ("scenarios", &["files", "models", "checks", "sim-core", "programs", "servers"]),
+        ("scenarios", &["files", "output", "models", "checks", "sim-core", "programs", "servers"]),
         (
             "programs/servers",
             &["files", "models", "checks", "sim-core", "programs", "supervisor", "transport"],
         ),
-        ("programs", &["models", "checks", "sim-core", "supervisor"]),
-        ("reports", &["checks", "sim-core", "squall-player"]),
+        ("programs", &["files", "models", "checks", "sim-core", "supervisor"]),
+        ("reports", &["checks", "output", "sim-core", "squall-player"]),
         ("squall-tokio", &["disk", "models", "scenarios", "sim-core", "transport"]),
         ("reports/player", &[]),
-        (".", &["files", "import", "sim-core", "models", "checks", "scenarios", "reports"]),
+        (".", &["files", "import", "output", "sim-core", "models", "checks", "scenarios", "reports"]),
     ];
     let crates = [
         "squall-derive",
         "disk",
         "files",
         "import",
+        "output",
         "sim-core",
         "models",
         "checks",

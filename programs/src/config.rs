@@ -23,12 +23,16 @@ pub struct Program {
     /// Path of the program, from the current folder, or the name of a command. It starts only with `--bin` or
     /// `--allow-programs` on the command line.
     pub bin: String,
-    /// Arguments of the program. One that names a file becomes an absolute path. Default: none.
+    /// Arguments of the program, which need `--allow-programs`. One that names a file becomes an absolute path. Default: none.
     #[serde(default)]
     pub args: Vec<String>,
     /// Environment variables of the program. Each needs `--env` or `--allow-programs` on the command line. Default: none.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub env: BTreeMap<String, String>,
+    /// Names of further variables, whose values stay out of the scenario. Each comes from `--env`, or with
+    /// `--allow-programs` from the shell. Default: none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub pass_env: Vec<String>,
     /// Requests that the program gets.
     pub workload: MaelstromWorkload,
     /// Neighbours that the `topology` message of `Broadcast` suggests. Default: `Grid`.
@@ -111,6 +115,7 @@ impl Program {
             bin,
             args: Vec::new(),
             env: BTreeMap::new(),
+            pass_env: Vec::new(),
             workload,
             topology: BroadcastTopology::default(),
             node_ids: Vec::new(),
@@ -164,6 +169,10 @@ impl Program {
         for (index, name) in names.iter().enumerate() {
             if names[..index].contains(name) {
                 return fail("node_ids", format!("two nodes are called \"{name}\""));
+            }
+            // `--bin sh` would run such a name, because a shell reads its commands from standard input.
+            if name.contains(['$', '`']) {
+                return fail("node_ids", format!("\"{name}\" has a dollar sign or a backtick; remove it"));
             }
             if name.is_empty() || client_number(name).is_some() || Service::named(name).is_some() {
                 return fail("node_ids", format!("\"{name}\" is empty, or names a client or a service"));

@@ -12,7 +12,7 @@ use sim_core::__private::content_hash;
 use supervisor::Command;
 
 use crate::config::Program;
-use crate::sources;
+use crate::{secrets, sources};
 
 /// Which programs may start.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,8 +21,11 @@ pub struct Consent {
     pub bin: Option<String>,
     /// Whether the scenario's own program may run.
     pub is_trusted: bool,
-    /// Variables that the program gets, in place of the scenario's of the same names.
+    /// Variables that the program gets, in place of the scenario's of the same names. No output may have their values.
+    #[serde(skip)]
     pub env: Variables,
+    /// The program's arguments that the user has typed.
+    pub args: Vec<String>,
     /// If set, nothing else may start. A page's engine gets such a consent.
     only: Option<Only>,
 }
@@ -35,8 +38,15 @@ enum Only {
     Cluster(u64, Vec<PathBuf>, BTreeSet<u64>),
 }
 
-/// A scenario's `bin`, `args` and `env`.
-type Request = (String, Vec<String>, Variables);
+/// The settings of a scenario that determine its command.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+struct Request {
+    bin: String,
+    args: Vec<String>,
+    env: Variables,
+    pass_env: Vec<String>,
+}
+
 type Variables = BTreeMap<String, String>;
 
 /// A command that may start.
@@ -55,15 +65,17 @@ struct State {
     cluster: Option<u64>,
     files: BTreeMap<PathBuf, u64>,
     inputs: BTreeSet<u64>,
+    places: BTreeSet<u64>,
     is_only_reading: bool,
 }
 
 static STATE: Mutex<State> = Mutex::new(State {
-    consent: Consent { bin: None, is_trusted: false, env: BTreeMap::new(), only: None },
+    consent: Consent { bin: None, is_trusted: false, env: BTreeMap::new(), args: Vec::new(), only: None },
     admitted: BTreeMap::new(),
     cluster: None,
     files: BTreeMap::new(),
     inputs: BTreeSet::new(),
+    places: BTreeSet::new(),
     is_only_reading: false,
 });
 
@@ -110,6 +122,12 @@ impl Consent {
         let only = state.admitted.keys().next().cloned().map(Only::Program).or_else(cluster)?;
         Some(Consent { only: Some(only), ..state.consent.clone() })
     }
+
+    /// Returns whether another command needs `--allow-programs` to start the program in use.
+    #[must_use]
+    pub fn needs_trust(&self) -> bool {
+        self.is_trusted || matches!(&self.only, Some(Only::Program(request)) if !request.args.is_empty())
+    }
 }
 
 /// Returns a hash of all admitted programs, if there are any. Stored runs are reused only if it is equal.
@@ -120,6 +138,19 @@ pub fn identity() -> Option<u64> {
     let of_clusters: BTreeSet<u64> = state.files.values().chain(&state.inputs).copied().collect();
     let hashes: Vec<u64> = state.admitted.values().map(|admitted| admitted.hash).chain(of_clusters).collect();
     (!hashes.is_empty()).then(|| content_hash(&hashes))
+}
+
+/// Returns a hash of the paths from which the admitted programs start. Equal programs at other paths may read other files.
+pub(crate) fn places() -> u64 {
+    let state = state();
+    let commands =
+        Vec::from_iter(state.admitted.values().map(|own| (&own.command.program, &own.command.args)));
+    content_hash(&(commands, Vec::from_iter(state.files.keys()), &state.places))
+}
+
+/// Adds the hash of another fact about this machine's paths to [`places`].
+pub fn admit_place(hash: u64) {
+    state().places.insert(hash);
 }
 
 /// Declares that this process only prints scenarios, so that those of clusters are valid without consent.
@@ -134,16 +165,11 @@ pub fn is_only_reading() -> bool {
 }
 
 /// Lets a cluster start `programs`, and returns the replacement of its first. `settings` is a hash of its commands.
-/// `--bin` alone suffices if the cluster `is_simple`: it has one program and sets no variables.
 ///
 /// # Errors
 /// The reason why it may not.
-pub fn admit_cluster(
-    settings: u64,
-    programs: &BTreeSet<String>,
-    is_simple: bool,
-) -> Result<Option<String>, String> {
-    state().admit_cluster(settings, programs, is_simple)
+pub fn admit_cluster(settings: u64, programs: &BTreeSet<String>) -> Result<Option<String>, String> {
+    state().admit_cluster(settings, programs)
 }
 
 /// Returns the hash of a file that an admitted cluster uses.
@@ -161,9 +187,8 @@ pub fn admit_input(hash: u64) {
 
 /// Returns the command that runs for these settings, or the reason why none may. Each node sets its folder and seed.
 pub(crate) fn admit(program: &Program) -> Result<Command, String> {
-    state()
-        .admit((program.bin.clone(), program.args.clone(), program.env.clone()))
-        .map(|admitted| admitted.command)
+    let Program { bin, args, env, pass_env, .. } = program.clone();
+    state().admit(Request { bin, args, env, pass_env }).map(|admitted| admitted.command)
 }
 
 impl State {
@@ -171,13 +196,12 @@ impl State {
         &mut self,
         settings: u64,
         programs: &BTreeSet<String>,
-        is_simple: bool,
     ) -> Result<Option<String>, String> {
-        let Consent { bin, is_trusted, env, only } = &self.consent;
+        let Consent { bin, is_trusted, env, only, .. } = &self.consent;
         if only.as_ref().is_some_and(|only| !matches!(only, Only::Cluster(own, ..) if *own == settings)) {
             return Err("a page cannot change the settings of servers".into());
         }
-        if !(*is_trusted || bin.is_some() && is_simple) {
+        if !is_trusted {
             let names: Vec<String> = programs.iter().map(|name| format!("{name:?}")).collect();
             return Err(format!(
                 "this scenario starts programs, which can do all that you can: {}; if you trust it, add --allow-programs",
@@ -196,6 +220,7 @@ impl State {
             return Ok(*hash);
         }
         let contents = fs::read(path).map_err(|error| format!("{}: {error}", path.display()))?;
+        files::note_input(path);
         Ok(*self.files.entry(path.into()).or_insert(content_hash(&contents)))
     }
 
@@ -203,33 +228,56 @@ impl State {
         if let Some(admitted) = self.admitted.get(&request) {
             return Ok(admitted.clone());
         }
-        let Consent { bin, is_trusted, env, only } = &self.consent;
+        let Consent { bin, is_trusted, args, only, .. } = &self.consent;
         if only.as_ref().is_some_and(|only| *only != Only::Program(request.clone())) {
             return Err("a page cannot choose the program or its arguments".into());
         }
+        let quoted =
+            |words: &[String]| Vec::from_iter(words.iter().map(|word| format!("{word:?}"))).join(" ");
         if bin.is_none() && !is_trusted {
-            let words = [&request.0].into_iter().chain(&request.1).map(|word| format!("{word:?}"));
+            let or = if request.args.is_empty() { ", or name the program with --bin" } else { "" };
             return Err(format!(
-                "this scenario starts a program, which can do all that you can: {}; \
-                 if you trust it, add --allow-programs, or name the program with --bin",
-                words.collect::<Vec<_>>().join(" ")
+                "this scenario starts a program, which can do all that you can: {}; if you trust it, add --allow-programs{or}",
+                quoted(&[std::slice::from_ref(&request.bin), &request.args].concat())
             ));
         }
-        if bin.is_some() && self.admitted.keys().any(|(other, ..)| *other != request.0) {
+        if !is_trusted && !request.args.is_empty() && request.args != *args {
+            return Err(format!(
+                "this scenario gives the program arguments, which can be code: {}; if you trust it, add --allow-programs",
+                quoted(&request.args)
+            ));
+        }
+        if bin.is_some() && self.admitted.keys().any(|other| other.bin != request.bin) {
             return Err("--bin would replace several different programs; use --allow-programs instead".into());
         }
-        if let Some((name, value)) =
-            request.2.iter().find(|(name, _)| !is_trusted && !env.contains_key(*name))
-        {
-            return Err(format!(
-                "this scenario sets {name:?} to {value:?}, and a variable can load any code; \
-                 set it with --env, or add --allow-programs"
-            ));
-        }
-        let variables = request.2.clone().into_iter().chain(env.clone()).collect();
-        let admitted = resolve(bin.as_ref().unwrap_or(&request.0), &request.1, variables)?;
+        let variables = self.consent.variables(&request)?;
+        let admitted = resolve(bin.as_ref().unwrap_or(&request.bin), &request.args, variables)?;
         self.admitted.insert(request, admitted.clone());
         Ok(admitted)
+    }
+}
+
+impl Consent {
+    /// Returns the variables of a program, and declares those from outside its scenario as secrets.
+    fn variables(&self, request: &Request) -> Result<Variables, String> {
+        let is_new = |name: &&String| !self.env.contains_key(*name);
+        if let Some(name) = request.env.keys().find(is_new).filter(|_| !self.is_trusted) {
+            return Err(format!(
+                "this scenario sets {name:?} to {:?}, and a variable can load any code; \
+                 set it with --env, or add --allow-programs",
+                request.env[name]
+            ));
+        }
+        let mut outside = self.env.clone();
+        for name in request.pass_env.iter().filter(is_new) {
+            let own =
+                env::var_os(name).and_then(|value| value.into_string().ok()).filter(|_| self.is_trusted);
+            let missing =
+                || format!("this scenario requires the variable {name:?}; give it with --env NAME=VALUE");
+            outside.insert(name.clone(), own.ok_or_else(missing)?);
+        }
+        secrets::add(outside.iter().map(|(name, value)| (name.as_str(), value.as_str())), "");
+        Ok(request.env.clone().into_iter().chain(outside).collect())
     }
 }
 
@@ -242,12 +290,14 @@ fn resolve(bin: &str, args: &[String], variables: Variables) -> Result<Admitted,
         Err(error) if cfg!(windows) && error.raw_os_error() == Some(1920) => bin.into(),
         result => result.map_err(|error| format!("{bin}: {error}"))?,
     };
+    files::note_input(&program);
     let mut command = Command::new(program, env::temp_dir(), 0);
     let mut hashes = vec![content_hash(&contents), content_hash(&args)];
     hashes.extend(variables.iter().map(|variable| content_hash(&variable)));
     command.env.extend(variables);
     for arg in args {
         let contents = Path::new(arg).is_file().then(|| fs::read(arg).ok()).flatten();
+        files::note_input(Path::new(arg));
         let absolute =
             contents.as_ref().and_then(|_| path::absolute(arg).ok()?.into_os_string().into_string().ok());
         hashes.extend(contents.map(|contents| content_hash(&contents)));
@@ -273,16 +323,23 @@ fn find(bin: &str) -> Result<PathBuf, String> {
 
 #[cfg(all(test, unix))]
 mod tests {
-    use super::{Consent, Only, State};
+    use super::{Consent, Only, Request, State};
 
     const FILE: &str = "/bin/sh";
+
+    fn request(bin: &str, args: &[&str]) -> Request {
+        Request {
+            bin: bin.into(),
+            args: args.iter().map(ToString::to_string).collect(),
+            ..Request::default()
+        }
+    }
 
     fn admit(consent: Consent, requests: &[(&str, &[&str])]) -> Result<String, String> {
         let mut state = State { consent, ..State::default() };
         let mut last = String::new();
         for (bin, args) in requests {
-            let request = (bin.to_string(), args.iter().map(ToString::to_string).collect(), [].into());
-            last = state.admit(request)?.command.program.display().to_string();
+            last = state.admit(request(bin, args))?.command.program.display().to_string();
         }
         Ok(last)
     }
@@ -297,34 +354,34 @@ mod tests {
     #[test]
     fn bin_replaces_one_program() {
         let consent = Consent::new(Some(FILE.into()), false);
-        assert_eq!(admit(consent.clone(), &[("other", &[]), ("other", &["x"])]).as_deref(), Ok(FILE));
+        assert_eq!(admit(consent.clone(), &[("other", &[])]).as_deref(), Ok(FILE));
         assert!(admit(consent, &[("old", &[]), ("new", &[])]).unwrap_err().contains("several"));
     }
 
     #[test]
+    fn bin_allows_only_the_arguments_that_the_user_has_typed() {
+        let consent = Consent { args: vec!["node.py".into()], ..Consent::new(Some(FILE.into()), false) };
+        assert!(admit(consent.clone(), &[(FILE, &["node.py"])]).is_ok());
+        for args in [&["-c", "code"][..], &["other.py"], &["node.py", "--plugin=code"]] {
+            assert!(admit(consent.clone(), &[(FILE, args)]).unwrap_err().contains("can be code"), "{args:?}");
+        }
+    }
+
+    #[test]
     fn a_cluster_needs_consent_to_all_its_programs() {
-        let admits = |consent, is_simple| {
-            State { consent, ..State::default() }.admit_cluster(1, &[FILE.into()].into(), is_simple).is_ok()
-        };
-        let (bin, page) = (Consent::new(Some(FILE.into()), false), |only| Consent {
-            only: Some(only),
-            ..Consent::new(None, true)
-        });
-        assert!(!admits(Consent::default(), true) && admits(Consent::new(None, true), false));
-        assert!(admits(bin.clone(), true) && !admits(bin, false));
-        assert!(
-            admits(page(Only::Cluster(1, Vec::new(), [].into())), false)
-                && !admits(page(Only::Cluster(2, Vec::new(), [].into())), false)
-        );
-        assert!(!admits(page(Only::Program((FILE.into(), Vec::new(), [].into()))), true));
+        let admits =
+            |consent| State { consent, ..State::default() }.admit_cluster(1, &[FILE.into()].into()).is_ok();
+        let page = |only| Consent { only: Some(only), ..Consent::new(None, true) };
+        assert!(!admits(Consent::default()) && admits(Consent::new(None, true)));
+        assert!(!admits(Consent::new(Some(FILE.into()), false)));
+        assert!(admits(page(Only::Cluster(1, Vec::new(), [].into()))));
+        assert!(!admits(page(Only::Cluster(2, Vec::new(), [].into()))));
+        assert!(!admits(page(Only::Program(request(FILE, &[])))));
     }
 
     #[test]
     fn a_page_keeps_the_program_and_its_arguments() {
-        let consent = Consent {
-            only: Some(Only::Program((FILE.into(), Vec::new(), [].into()))),
-            ..Consent::new(None, true)
-        };
+        let consent = Consent { only: Some(Only::Program(request(FILE, &[]))), ..Consent::new(None, true) };
         assert!(admit(consent.clone(), &[(FILE, &[])]).is_ok());
         assert!(admit(consent.clone(), &[(FILE, &["x"])]).is_err());
         assert!(admit(consent, &[("sh", &[])]).is_err());

@@ -6,6 +6,7 @@ use sim_core::{Peer, SimDuration, Time, Violation};
 use supervisor::{End, Limits};
 
 use crate::config::ProgramLimits;
+use crate::secrets;
 use crate::state::Breach;
 
 /// Maximum number of characters of a program's line in a diagnosis.
@@ -67,7 +68,8 @@ pub fn shortened(text: &str, max_chars: usize) -> String {
 }
 
 impl Diagnosis {
-    /// Returns the violation of node `name`. Its detail has one sentence, and then lines of evidence and advice.
+    /// Returns the violation of node `name`. Its detail has one sentence, and then lines of evidence and advice. A
+    /// campaign stores the sentence, so that quotes no log if secrets are in use.
     pub(crate) fn violation(
         &self,
         (node, name, at): (Peer, &str, Time),
@@ -77,14 +79,18 @@ impl Diagnosis {
         last_errors: &[&str],
     ) -> Violation {
         let (property, what, advice) = self.words(limits);
-        let mut detail = format!("at {:.3} s, {name} {what}", at.as_secs_f64());
-        if let Some(message) = exception.filter(|_| property == CRASH) {
+        let mut detail = format!("at {:.3} s, {name} {}", at.as_secs_f64(), secrets::masked(&what));
+        if let Some(message) = exception.filter(|_| property == CRASH && !secrets::are_in_use()) {
             // Writing to a string does not fail.
             _ = write!(detail, " ({})", shortened(message, QUOTE_MAX));
         }
         advice.iter().for_each(|line| _ = write!(detail, "\n{line}"));
         if !last_input.is_empty() {
-            let _ = write!(detail, "\nIts last input was:\n  {}", shortened(last_input, QUOTE_MAX));
+            let _ = write!(
+                detail,
+                "\nIts last input was:\n  {}",
+                shortened(&secrets::masked(last_input), QUOTE_MAX)
+            );
         }
         if !last_errors.is_empty() {
             detail.push_str("\nIts standard error ends with:");
@@ -96,7 +102,7 @@ impl Diagnosis {
     /// Returns the diagnosis' name, what the node did, and further lines.
     fn words(&self, limits: &ProgramLimits) -> (&'static str, String, Vec<String>) {
         let [_, bad_message, bad_reply, no_setup, report] = BUGS;
-        let quote = |line: &str| format!("  {}", shortened(line, QUOTE_MAX));
+        let quote = |line: &str| format!("  {}", shortened(&secrets::masked(line), QUOTE_MAX));
         match self {
             Diagnosis::CannotStart(reason) => ("cannot start", format!("cannot start: {reason}"), Vec::new()),
             Diagnosis::Ended(end) => ended(end, limits),

@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use serde_json::{Map, Value as Json, json};
 use sim_core::Value;
 
+use crate::secrets;
 use crate::services::Service;
 
 /// The fields of a message's body.
@@ -101,7 +102,7 @@ pub(crate) fn to_value(json: &Json) -> Value {
         Json::Number(number) => {
             number.as_i64().map_or_else(|| Value::Text(number.to_string().into()), Value::Int)
         }
-        Json::String(text) => text.as_str().into(),
+        Json::String(text) => secrets::masked_result(text).as_str().into(),
         Json::Array(items) => Value::List(items.iter().map(to_value).collect()),
         Json::Object(fields) => {
             let pair =
@@ -145,13 +146,14 @@ impl Message {
 impl fmt::Debug for Message {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Ok(Envelope { src, dest, body, .. }) = Envelope::parse(&self.line) else {
-            return f.write_str(&self.line);
+            return f.write_str(&secrets::masked(&self.line));
         };
         for service in [src, dest].iter().filter(|name| Service::named(name).is_some()) {
             write!(f, "{service}: ")?;
         }
         f.write_str(Some(type_of(&body)).filter(|name| !name.is_empty()).unwrap_or(UNNAMED))?;
-        payload(&body).try_for_each(|(name, value)| write!(f, " {name}={value}"))
+        payload(&body)
+            .try_for_each(|(name, value)| write!(f, " {name}={}", secrets::masked(&value.to_string())))
     }
 }
 

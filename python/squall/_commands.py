@@ -39,6 +39,7 @@ def run(
     check_determinism: bool = False,
     trace: StrPath | None = None,
     slides: bool = False,
+    include_logs: bool = False,
     max_time: Duration | None = None,
     max_events: int | None = None,
     max_memory: str | None = None,
@@ -56,6 +57,7 @@ def run(
     `squall run --help` describes the options.
     """
     flags = options(json=True, set=overrides(set), seed=seed, puzzle=puzzle, solution=solution)
+    flags += options(include_logs=include_logs)
     flags += _program_options(bin, allow_programs, env)
     command = Command.on(scenario, "run", flags + options(max_events=max_events, max_memory=max_memory))
     once = options(check_determinism=check_determinism, trace=trace, max_time=max_time, slides=slides)

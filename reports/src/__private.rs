@@ -47,6 +47,8 @@ pub use crate::pages::run::run_page;
 pub use crate::pages::table::Table;
 #[cfg(feature = "pictures")]
 pub use crate::pages::write_reports::{is_picture, write_run};
+#[cfg(feature = "pictures")]
+pub use crate::pages::write_studies::is_study_chart;
 
 pub mod markup {
     pub use crate::draw::markup::finish;

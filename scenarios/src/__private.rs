@@ -46,9 +46,7 @@ pub use crate::explain::explanation::{
 pub use crate::explain::inspect::inspect;
 pub use crate::explain::message_labels::label_messages;
 pub use crate::exports::spans::Traces;
-pub use crate::exports::{
-    ColumnNames, Format, INTERVALS_MAX, SampledFormat, TIMESERIES_HEAD, min_step, snake_case,
-};
+pub use crate::exports::{ColumnNames, Format, INTERVALS_MAX, SampledFormat, min_step, snake_case};
 pub use crate::format::build_id::command_name;
 pub use crate::format::capsule::{CAPSULE, Capsule};
 pub use crate::format::escape::{escaped_json, file_argument, panic_message, quoted, shortened, visible};
@@ -69,6 +67,8 @@ pub use crate::runner::panics::{install_hook, quietly};
 pub use crate::runner::parallel::{par_find_first, par_map, with_jobs};
 pub use crate::runner::recording::record;
 pub use crate::runner::replay::{ReplayOptions, TraceFormat, chain, numbered, write_trace};
+#[cfg(feature = "programs")]
+pub use crate::runner::sharing::{for_sharing, without_quotes};
 pub use crate::runner::{
     Outcome, PartialRun, attempt, run, run_for_summary, run_interruptible, run_with_pulse,
 };
@@ -110,10 +110,6 @@ pub mod compare {
 
 pub mod determinism {
     pub use crate::runner::determinism::{check, confirm, is_repeatable, sample, verify};
-}
-
-pub mod disk {
-    pub use crate::campaigns::disk::{RealDisk, replace, replace_by};
 }
 
 pub mod exhaustive {
@@ -193,4 +189,4 @@ pub mod varied {
     pub use crate::decide::varied::{Quantity, Setting, all, varied};
 }
 #[cfg(feature = "programs")]
-pub use crate::explain::server_report::{SERVER_REPORT_TITLE, ServerEvidence};
+pub use crate::explain::server_report::ServerEvidence;

@@ -28,6 +28,7 @@ pub use crate::faults::target::Names;
 pub use crate::faults::validate_names::UndefinedName;
 pub use crate::faults::{
     ByzantineMode, Fault, FaultSpec, PlannedFault, StallScope, Trigger, TriggerCondition, WITHOUT_TARGET,
+    log_matches,
 };
 pub use crate::nodes::machine::{DelegatedFault, LostChange, MachineEvent};
 pub use crate::nodes::tasks::{Command, TaskDelay, TaskEvent, TaskName, TaskOrigin, source_line};

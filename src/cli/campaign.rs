@@ -1,5 +1,5 @@
 //! Helpers for the commands that run a campaign (a batch of many runs): `explore`, `compare`, `sweep`, `advise` and
-//! `metastable`. The helpers open the `--out` folder, resume from stored runs and report panics.
+//! `metastable`. The helpers resume from stored runs and report panics.
 
 use std::ops::Range;
 use std::path::Path;
@@ -8,92 +8,42 @@ use std::sync::atomic::AtomicBool;
 
 use scenarios::__private::replay::command;
 use scenarios::__private::{
-    Candidate, CaveatTally, Folder, MANIFEST, Manifest, RunKey, RunTable, SeedShard, ValidScenario, quoted,
+    Candidate, CaveatTally, Folder, Log, MANIFEST, Manifest, RunKey, RunTable, ValidScenario, quoted,
 };
-use scenarios::{Campaign, ScenarioError, program};
+use scenarios::{Campaign, program};
 use serde_json::Value;
 
-use crate::cli::error::{self, CliError, file_error};
-use crate::out_dir::{atomic_write, deferred_errors, overwrite_guard};
+use crate::cli::error::{self, CliError};
+use crate::out_dir::deferred_errors;
 use crate::terminal::progress::ProgressMeter;
 
-/// Returns the error for a file that squall did not write but would overwrite.
-pub fn overwrite_error(path: &Path) -> CliError {
-    file_error(path, "squall did not write this file and would overwrite it; choose another --out")
-}
-
-/// Opens and locks the `--out` folder for a command whose only output is files.
-///
-/// # Errors
-/// Fails if the folder cannot be written, or if squall would overwrite a file that it did not create.
-pub fn folder(out: Option<&Path>) -> Result<Option<Folder>, CliError> {
-    out.map(|dir| lock_folder(dir, Folder::open)?).transpose()
-}
-
-/// Opens the `--out` folder for a command that also prints its result. If the folder cannot be written, returns `None`,
-/// and the error is reported after the result. Callers must write only to the returned folder.
-///
-/// A shard's only output is files, so a shard gets that error at once. A shard also waits for the lock, because a
-/// cluster may restart the shard while its previous process is still exiting.
-///
-/// # Errors
-/// Fails if another process is writing to the folder, probably for the same job.
-pub fn folder_or_defer(out: Option<&Path>, shard: Option<SeedShard>) -> Result<Option<Folder>, CliError> {
-    let Some(dir) = out else { return Ok(None) };
-    match shard {
-        Some(_) => lock_folder(dir, Folder::open_when_free)?.map(Some),
-        None => Ok(deferred_errors::defer_and_warn(lock_folder(dir, Folder::open)?)),
-    }
-}
-
-/// Creates and locks `dir`. The outer error means that another process holds the lock; the inner error, that the folder
-/// cannot be written.
-fn lock_folder(
-    dir: &Path,
-    open: fn(&Path) -> Result<Folder, ScenarioError>,
-) -> Result<Result<Folder, CliError>, CliError> {
-    if let Err(trouble) = atomic_write::make_dir(dir) {
-        return Ok(Err(trouble));
-    }
-    if let Some(path) = overwrite_guard::find_foreign_file(dir) {
-        return Ok(Err(overwrite_error(&path)));
-    }
-    let folder = match open(dir) {
-        Ok(folder) => folder,
-        Err(busy @ ScenarioError::Folder(_)) => return Err(busy.into()),
-        Err(error) => return Ok(Err(error.into())),
-    };
-    if !folder.is_locked() {
-        say!("squall: {}: this file system has no locks; run only one squall here at a time", dir.display());
-    }
-    Ok(Ok(folder))
-}
-
 /// Creates a campaign that resumes from the runs stored in the folder. `mine` returns true for the scenario hashes of
-/// this campaign. If the folder's run log is unusable, returns an error for a shard; any other campaign continues
-/// without storing its runs.
+/// this campaign.
 pub fn open<'a>(
-    (folder, shard): (Option<&'a Folder>, Option<SeedShard>),
+    folder: Option<&'a Folder>,
     log: &'static str,
     (jobs, meter, stop): (usize, &'a ProgressMeter, &'a AtomicBool),
     mine: impl Fn(&str) -> bool,
 ) -> Result<Campaign<'a>, CliError> {
-    let in_memory = || Campaign::new(jobs, meter, stop);
-    let Some(folder) = folder else { return Ok(in_memory()) };
-    let stored = in_memory().keep_in(folder, log, &canonical_command());
-    let campaign = match shard {
-        Some(_) => stored?,
-        None => deferred_errors::defer_and_warn(stored).unwrap_or_else(in_memory),
-    };
-    let (known, others) = campaign.log().map_or((0, 0), |log| log.found().sizes(mine));
-    let dir = folder.path().display();
+    let campaign = Campaign::new(jobs, meter, stop);
+    let Some(folder) = folder else { return Ok(campaign) };
+    let campaign = campaign.keep_in(folder, log, &canonical_command())?;
+    campaign.log().into_iter().for_each(|log| announce_stored(log, folder, &mine));
+    Ok(campaign)
+}
+
+/// Says which of a log's runs count.
+pub fn announce_stored(log: &Log<'_>, folder: &Folder, mine: &dyn Fn(&str) -> bool) {
+    let ((known, others), dir) = (log.found().sizes(mine), folder.path().display());
+    if let Some(reason) = log.staleness() {
+        return say!("squall: the runs in {dir} must run again: {reason}");
+    }
     if known > 0 {
         say!("squall: reusing {known} finished runs already in {dir}");
     }
     if others > 0 {
         say!("squall: keeping {others} runs of other scenarios or builds in {dir}");
     }
-    Ok(campaign)
 }
 
 /// Closes a campaign and writes its result into the folder. Returns the folder's path if everything was written. A
@@ -103,7 +53,7 @@ pub fn finish<'a>(
     folder: Option<&'a Folder>,
     write: impl FnOnce(&Folder) -> Result<(), CliError>,
 ) -> Option<&'a Path> {
-    let folder = folder.filter(|_| campaign.log().is_some())?;
+    let folder = folder?;
     deferred_errors::defer(campaign.close())?;
     deferred_errors::defer(write(folder)).map(|()| folder.path())
 }
@@ -127,13 +77,14 @@ pub fn with_caveats(mut document: Value, caveats: &CaveatTally) -> Value {
     document
 }
 
-/// Returns this process's command line, without the options that do not affect results.
+/// Returns this process's command line, without the options that do not affect results. `program` has the names of
+/// `--env`.
 fn canonical_command() -> String {
     let mut words = vec![program().to_string()];
     let mut typed = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
     while let Some(word) = typed.next() {
         let name = word.split('=').next().unwrap_or_default();
-        if ["--jobs", "--out", "--shard"].contains(&name) {
+        if ["--jobs", "--out", "--shard", "--env"].contains(&name) {
             if name == word {
                 typed.next();
             }

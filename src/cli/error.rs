@@ -39,6 +39,12 @@ impl From<FileError> for CliError {
     }
 }
 
+impl From<output::Error> for CliError {
+    fn from(error: output::Error) -> CliError {
+        file_error(&error.path, error.reason)
+    }
+}
+
 impl From<anyhow::Error> for CliError {
     fn from(error: anyhow::Error) -> CliError {
         CliError::CannotRun(error)

@@ -5,17 +5,18 @@ use std::process::ExitCode;
 
 use clap::{Args, ValueHint};
 use scenarios::__private::{
-    Advice, Architecture, AuditResult, CaveatTally, Folder, Requirements, STARTER, Study, Verification,
+    Advice, Architecture, AuditResult, CaveatTally, Requirements, STARTER, Study, Verification,
     consistency_name, file_argument, format_cost, format_ms,
 };
 use scenarios::{ScenarioError, program};
 use serde_json::json;
-use sim_core::__private::{content_hash, counted};
+use sim_core::__private::counted;
 
 use crate::cli::arguments::{Seeds, seeds};
 use crate::cli::campaign;
-use crate::cli::error::{CliError, cli_error};
+use crate::cli::error::CliError;
 use crate::cli::signals::{self, on_ctrl_c};
+use crate::out_dir::folder::{self, Contents};
 use crate::out_dir::{deferred_errors, tables};
 use crate::terminal::progress::ProgressMeter;
 use crate::terminal::screen::Screen;
@@ -65,9 +66,9 @@ pub fn advise(args: &AdviseArgs) -> Result<ExitCode, CliError> {
     let (count, until) = (study.plan.candidates.len(), args.seeds.until - 1);
     say!("squall: up to {count} candidates with seeds {} to {until}", args.seeds.from);
     let (stopping, meter) = (on_ctrl_c()?, ProgressMeter::new("runs"));
-    let folder = campaign::folder_or_defer(args.out.as_deref(), None)?;
+    let folder = folder::open(args.out.as_deref(), Contents::Study("advise.json"))?;
     // Treat every stored run as part of this campaign, because the candidates needed are not known in advance.
-    let mut runs = campaign::open((folder.as_ref(), None), LOG, (args.jobs, &meter, stopping), |_| true)?;
+    let mut runs = campaign::open(folder.as_ref(), LOG, (args.jobs, &meter, stopping), |_| true)?;
     let (study, advice, worlds) = meter.follow(|| study.run(&mut runs));
     let verifications: Vec<Verification> =
         (0..advice.labels.len()).filter_map(|candidate| study.verification(candidate, &worlds)).collect();
@@ -84,7 +85,10 @@ pub fn advise(args: &AdviseArgs) -> Result<ExitCode, CliError> {
     let written = campaign::finish(&mut runs, folder.as_ref(), |folder| {
         folder.write("advise.json", format!("{document:#}\n").as_bytes())?;
         tables::write_advice(folder.path(), &study, &worlds);
-        study.all_files(&advice)?.iter().try_for_each(|(name, text)| write_unless_edited(folder, name, text))
+        for (name, text) in study.all_files(&advice)? {
+            deferred_errors::defer(folder.write(&name, output::sealed("advise", &text).as_bytes()));
+        }
+        Ok(())
     });
     if args.json {
         terminal::print_json(&document)?;
@@ -103,30 +107,6 @@ pub fn advise(args: &AdviseArgs) -> Result<ExitCode, CliError> {
 /// File name of the run log in the `--out` folder. `advise` has its own log because its runs take measurements that
 /// other commands' runs do not.
 const LOG: &str = "advise.jsonl";
-
-/// Appends a checksum comment to a scenario file, so that later edits can be detected.
-fn with_checksum(text: &str) -> String {
-    format!(
-        "{text}// `squall advise` replaces this file unless you edit it. Checksum: {:016x}\n",
-        content_hash(text)
-    )
-}
-
-/// Writes a scenario file. If the user has edited the existing file, leaves it alone and reports an error after the
-/// command's result.
-fn write_unless_edited(folder: &Folder, name: &str, text: &str) -> Result<(), CliError> {
-    if let Some(found) = folder.read(name)? {
-        let found = String::from_utf8_lossy(&found);
-        let last_line = found.trim_end().rfind('\n').map_or(0, |newline| newline + 1);
-        if with_checksum(&found[..last_line]) != found {
-            let path = folder.path().join(name);
-            let reason = "this file exists and has been edited; move it, or choose another --out";
-            deferred_errors::defer(Err::<(), _>(cli_error(format!("{}: {reason}", path.display()))));
-            return Ok(());
-        }
-    }
-    Ok(folder.write(name, with_checksum(text).as_bytes())?)
-}
 
 /// Suggests how to rerun the scenarios behind the recommendation.
 fn suggest(args: &AdviseArgs, written: Option<&Path>, screen: &mut Screen) {

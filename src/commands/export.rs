@@ -12,7 +12,7 @@ use sim_core::{SimDuration, Time};
 use crate::cli::arguments::LimitArgs;
 use crate::cli::error::{CliError, cli_error};
 use crate::commands::replay::{load_run, parse_time};
-use crate::out_dir::{atomic_write, deferred_errors};
+use crate::out_dir::{self, deferred_errors, sharing};
 use crate::terminal::{IgnoreBrokenPipe, stdout_error};
 
 /// Options of `export`.
@@ -140,20 +140,18 @@ pub fn export(args: &ExportArgs) -> Result<ExitCode, CliError> {
     if let (Target::Sampled(format), Some(step)) = (target, args.step) {
         check_step(step, format, &capsule.loaded, window)?;
     }
+    let file = out_dir::target::check(args.out.as_deref(), output::Kind::Export)?;
     let mut notes = Vec::new();
     let mut write = |out: &mut dyn Write| {
-        notes = match target {
+        notes = sharing::runs(&capsule.loaded, || match target {
             Target::Whole(format) => export::write(&capsule.loaded, seed, window, format, out),
             Target::Sampled(format) => {
                 export::write_sampled(&capsule.loaded, seed, window, (format, args.step), out)
             }
-        }?;
+        })?;
         Ok(())
     };
-    let written = args
-        .out
-        .as_ref()
-        .and_then(|path| deferred_errors::defer(atomic_write::write_atomic_with(path, &mut write)));
+    let written = file.and_then(|file| deferred_errors::defer(file.write_with(&mut write)));
     if written.is_none() {
         print(write).map_err(stdout_error)?;
     }

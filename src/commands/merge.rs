@@ -6,16 +6,16 @@ use std::process::ExitCode;
 use clap::{Args, ValueHint};
 use scenarios::__private::compare::{Judged, Plan};
 use scenarios::__private::{
-    Comparison, Folder, Log, Manifest, Merged, MergedResult, RUN_MANIFEST, RunManifest, RunTable, shard,
+    Comparison, Folder, Log, Manifest, Merged, MergedResult, RunManifest, RunTable, shard,
 };
 
 use crate::cli::arguments::Detail;
-use crate::cli::campaign;
 use crate::cli::error::CliError;
 use crate::commands::compare::findings::Findings;
 use crate::commands::compare::review::Review;
 use crate::commands::{compare, explore, hunt, sweep};
 use crate::out_dir::deferred_errors;
+use crate::out_dir::folder::{self, Contents};
 
 /// Options of `merge`.
 #[derive(Debug, Args)]
@@ -59,7 +59,13 @@ fn review(plan: &Plan, found: &Comparison, runs: &RunTable) -> Review {
 
 /// Writes and prints a merged result.
 fn finish(merged: &Merged, args: &MergeArgs) -> Result<(), CliError> {
-    let folder = campaign::folder_or_defer(args.out.as_deref(), None)?;
+    let contents = match &merged.found {
+        MergedResult::Exploration(..) => Contents::Study("explore.json"),
+        MergedResult::Comparison(..) => Contents::Study("compare.json"),
+        MergedResult::Sweep(..) => Contents::Study("sweep.json"),
+        MergedResult::Hunt(..) => Contents::Hunt,
+    };
+    let folder = folder::open(args.out.as_deref(), contents)?;
     let written =
         folder.as_ref().and_then(|dir| deferred_errors::defer(write(dir, merged)).map(|()| dir.path()));
     let detail = Detail::of(args.json, args.all);
@@ -95,7 +101,7 @@ fn write(folder: &Folder, merged: &Merged) -> Result<(), CliError> {
     let log = Log::open(folder, merged.log)?;
     let mut recipe = RunManifest::read(folder)?;
     recipe.add_all(merged.recipe.clone());
-    folder.write(RUN_MANIFEST, recipe.to_text().as_bytes())?;
+    recipe.write(folder)?;
     log.add_lines(&merged.lines);
     log.close()?;
     match &merged.found {

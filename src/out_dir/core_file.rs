@@ -4,30 +4,30 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, mpsc};
 
 use scenarios::__private::{Outcome, ValidScenario, determinism, file_argument, replay};
-use scenarios::programs::__private::CRASH;
 use scenarios::programs::__private::inspection::{self, Plan};
+use scenarios::programs::__private::{CRASH, secrets};
 
-use super::atomic_write::{make_dir, write_atomic_with};
+use super::CORE;
 use crate::cli::error::CliError;
-
-const NAME: &str = "squall-crash.core";
 
 /// Repeats a run that has ended in a crash. Returns the path of the file, if there is one.
 pub fn write(loaded: &ValidScenario, outcome: &Outcome, dir: &Path) -> Result<Option<PathBuf>, CliError> {
-    let path = dir.join(NAME);
+    let path = dir.join(CORE);
     // That of an earlier run would mislead.
-    let _ = std::fs::remove_file(&path);
-    let can_repeat =
-        loaded.scenario.model.external().is_some() && determinism::is_repeatable(&loaded.scenario);
+    output::folder::remove(dir, CORE)?;
+    // A process' memory has its secrets.
+    let can_repeat = secrets::shows_logs()
+        && loaded.scenario.model.external().is_some()
+        && determinism::is_repeatable(&loaded.scenario);
     let crash =
         outcome.record.violation.as_ref().filter(|violation| can_repeat && violation.property == CRASH);
     let Some(crashed) = crash.map(|violation| violation.node) else { return Ok(None) };
-    make_dir(dir)?;
     let (sender, results) = mpsc::channel();
-    let file = path.clone();
+    let folder = dir.to_owned();
     let plan = Plan::Crashes(Arc::new(move |node, stopped, write_core| {
         if node == crashed {
-            let result = write_atomic_with(&file, |out| write_core(out)).map(|()| stopped.executable.clone());
+            let result = output::folder::write_with(&folder, CORE, |out| write_core(out))
+                .map(|_| stopped.executable.clone());
             sender.send(result).expect("the receiver outlives the run");
         }
     }));

@@ -22,16 +22,6 @@ pub fn defer<T>(written: Result<T, impl Into<CliError>>) -> Option<T> {
     None
 }
 
-/// Like [`defer`], but also warns immediately. Use it for checks before a long job starts, so that the user can
-/// interrupt the job.
-pub fn defer_and_warn<T>(opened: Result<T, impl Into<CliError>>) -> Option<T> {
-    let opened = opened.map_err(Into::into);
-    if let Err(CliError::CannotRun(error)) = &opened {
-        say!("squall: continuing without files: {error:#}");
-    }
-    defer(opened)
-}
-
 /// Prints the stored errors, and returns whether there were any.
 pub fn report() -> bool {
     let errors = std::mem::take(&mut *ERRORS.lock().unwrap_or_else(PoisonError::into_inner));

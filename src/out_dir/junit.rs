@@ -1,11 +1,9 @@
 //! Writes test results as JUnit XML, which CI systems and graders read.
 
-use std::path::Path;
-
 use maud::{PreEscaped, html};
+use output::Target;
 use reports::__private::markup;
 
-use super::atomic_write;
 use crate::cli::error::CliError;
 
 pub struct TestSuite {
@@ -29,7 +27,7 @@ impl TestSuite {
     }
 }
 
-pub fn write(path: &Path, suites: &[TestSuite]) -> Result<(), CliError> {
+pub fn write(file: &Target, suites: &[TestSuite]) -> Result<(), CliError> {
     let tests: usize = suites.iter().map(|suite| suite.cases.len()).sum();
     let failures: usize = suites.iter().map(TestSuite::failures).sum();
     let document = html! {
@@ -59,5 +57,5 @@ pub fn write(path: &Path, suites: &[TestSuite]) -> Result<(), CliError> {
         }
         "\n"
     };
-    atomic_write::write_atomic(path, markup::finish(document).as_bytes())
+    super::target::write(file, &markup::finish(document))
 }

@@ -1,20 +1,22 @@
 //! Writes the files in the `--out` folder: a run's record with its verdicts, its history, the tables, the charts and
 //! the HTML report.
 
-pub(crate) mod atomic_write;
 #[cfg_attr(not(feature = "reports"), path = "no_charts.rs")]
 pub(crate) mod charts;
 #[cfg(feature = "programs")]
 mod core_file;
 pub(crate) mod deferred_errors;
+pub(crate) mod folder;
 pub(crate) mod junit;
 mod observations;
-pub(crate) mod overwrite_guard;
 pub(crate) mod page_engine;
 #[cfg(feature = "programs")]
 mod server_report;
 mod service_csv;
+#[cfg_attr(not(feature = "programs"), path = "no_sharing.rs")]
+pub(crate) mod sharing;
 pub(crate) mod tables;
+pub(crate) mod target;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -36,7 +38,16 @@ use sim_core::{History, Time};
 
 use crate::cli::error::{CliError, cli_error};
 pub use observations::Observations;
-use overwrite_guard::{HISTORY_EDN, HISTORY_JSON, RECORD};
+
+/// The names of a run's files and subfolders.
+pub const RECORD: &str = "record.json";
+pub const HISTORY_EDN: &str = "history.edn";
+pub const HISTORY_JSON: &str = "history.jsonl";
+const CORE: &str = "squall-crash.core";
+const SERVERS: &str = "servers";
+const SLIDES: &str = "slides";
+/// It has Maelstrom's name.
+pub const NODE_LOGS: &str = "node-logs";
 
 /// A page holds the story of a violation if the run has at most this many events. The page of a longer run gets it
 /// from its engine, on request.
@@ -98,10 +109,12 @@ pub fn write_run(
     from: Option<Time>,
     dir: &Path,
 ) -> Result<Vec<PathBuf>, CliError> {
-    write_run_for(EngineLocation::Embedded, loaded, (outcome, observations), from, dir)
+    sharing::run(loaded, (outcome, observations), |run| {
+        write_run_for(EngineLocation::Embedded, loaded, run, from, dir)
+    })
 }
 
-/// Like `write_run`, for a page that finds its engine at `engine`.
+/// Like `write_run`, for a page that finds its engine at `engine`. It has the logs, unless `sharing` surrounds the call.
 pub fn write_run_for(
     engine: EngineLocation<'_>,
     loaded: &ValidScenario,
@@ -140,7 +153,8 @@ pub fn write_run_for(
 
 /// Like `write_run`, for a run that was interrupted. Omits the player, which would require repeating the run.
 pub fn write_partial_run(part: PartialRun, dir: &Path) -> Result<Vec<PathBuf>, CliError> {
-    write_recorded(&part.loaded, part.outcome, None, EngineLocation::Embedded, dir)
+    let write = |(outcome, _)| write_recorded(&part.loaded, outcome, None, EngineLocation::Embedded, dir);
+    sharing::run(&part.loaded, (part.outcome, Observations::default()), write)
 }
 
 /// Writes the capsule, from which all other files of the run can be computed again. Returns its path.
@@ -149,10 +163,13 @@ pub fn write_capsule(loaded: &ValidScenario, outcome: &Outcome, dir: &Path) -> R
     // After an edit of a program, `replay` searches nearby for this failure.
     let failed = outcome.checks.iter().find(|check| check.verdict.is_fail());
     let check = loaded.scenario.model.external().and(failed).map(|check| check.name.clone());
-    atomic_write::make_dir(dir)?;
     let (seed, fingerprint, path) = (record.seed, Some(record.fingerprint), dir.join(CAPSULE));
     let capsule = Capsule { loaded: loaded.clone(), seed, fingerprint, check, build: None };
-    atomic_write::write_atomic(&path, capsule.to_text().as_bytes()).map(|()| path)
+    // `folder::open` has checked that the run is this capsule's own.
+    if files::is_input(&path) {
+        return Ok(path);
+    }
+    Ok(output::folder::write(dir, CAPSULE, capsule.to_text())?)
 }
 
 fn write_recorded(
@@ -179,7 +196,7 @@ fn write_recorded(
         caveats: outcome.caveats,
         record: outcome.record,
     };
-    atomic_write::write_atomic_with(&dir.join(RECORD), |out| Ok(serde_json::to_writer(out, &stored)?))?;
+    output::folder::write_with(dir, RECORD, |out| Ok(serde_json::to_writer(out, &stored)?))?;
     let mut tables = service_csv::write(loaded, &stored.record, dir)?;
     tables.extend(tables::write_timeseries(dir, &stored.record));
     let histories = write_history(&stored.record.history, cut.as_deref(), dir)?;
@@ -193,10 +210,15 @@ fn write_recorded(
 /// Writes the client history as EDN and JSON Lines, for external checkers. `cut` is the reason why the run ended early,
 /// if it did.
 fn write_history(history: &History, cut: Option<&str>, dir: &Path) -> Result<Vec<PathBuf>, CliError> {
-    let (names, edn, json) = (KeyNames::default(), dir.join(HISTORY_EDN), dir.join(HISTORY_JSON));
-    atomic_write::write_atomic_with(&edn, |mut out| write_jepsen_edn_of(history, &names, cut, &mut out))?;
-    atomic_write::write_atomic_with(&json, |mut out| write_json_lines_of(history, &names, cut, &mut out))?;
-    Ok(vec![edn, json])
+    let names = KeyNames::default();
+    Ok(vec![
+        output::folder::write_with(dir, HISTORY_EDN, |mut out| {
+            write_jepsen_edn_of(history, &names, cut, &mut out)
+        })?,
+        output::folder::write_with(dir, HISTORY_JSON, |mut out| {
+            write_json_lines_of(history, &names, cut, &mut out)
+        })?,
+    ])
 }
 
 /// Compares `outcome` with the run stored in `dir`. Returns a line for each verdict or metric that differs.
@@ -246,7 +268,7 @@ fn read(dir: &Path) -> Result<StoredRun, CliError> {
 pub fn regenerate_report(dir: &Path) -> Result<Vec<PathBuf>, CliError> {
     let path = dir.join(RECORD);
     if !path.exists()
-        && let Some((other, _)) = overwrite_guard::RESULTS.iter().find(|(name, _)| dir.join(name).exists())
+        && let Some(other) = folder::RESULTS.iter().find(|name| dir.join(name).exists())
     {
         return Err(cli_error(format!(
             "{}: {other} is here, but no run record; to regenerate the page, repeat the command that wrote this directory",
@@ -270,13 +292,17 @@ pub fn regenerate_report(dir: &Path) -> Result<Vec<PathBuf>, CliError> {
 fn record_again(stored: &StoredRun, dir: &Path) -> Option<(Recorded, ValidScenario)> {
     let text = files::read(&dir.join(CAPSULE)).ok()?;
     let capsule = Capsule::parse(&text, CAPSULE).ok()?;
-    let (outcome, _, observations) = Observations::for_page(&capsule.loaded, capsule.seed, &Arc::default());
-    if outcome.record.fingerprint != stored.record.fingerprint {
-        say!("squall: this build runs the scenario differently; the page has no player");
-        return None;
-    }
-    let recording = Recorded::of(&capsule.loaded, (&outcome, observations.recording), None, true)?;
-    Some((recording, capsule.loaded))
+    let record = || {
+        let (outcome, _, observations) =
+            Observations::for_page(&capsule.loaded, capsule.seed, &Arc::default());
+        if outcome.record.fingerprint != stored.record.fingerprint {
+            say!("squall: this build runs the scenario differently; the page has no player");
+            return None;
+        }
+        let outcome = sharing::outcome(&capsule.loaded, outcome);
+        Recorded::of(&capsule.loaded, (&outcome, observations.recording), None, true)
+    };
+    Some((sharing::runs(&capsule.loaded, record)?, capsule.loaded))
 }
 
 /// Writes slides for the run stored in `dir`.
@@ -284,7 +310,7 @@ pub fn write_slides(dir: &Path) -> Result<Vec<PathBuf>, CliError> {
     let stored = read(dir)?;
     let findings = findings(stored.checks);
     let run = Run { findings: &findings, metrics: &stored.metrics, ..Run::of(&stored.record) };
-    charts::write_slides(&run, &dir.join("slides"))
+    charts::write_slides(&run, &dir.join(SLIDES))
 }
 
 fn findings(checks: Vec<StoredCheck>) -> Vec<Finding> {

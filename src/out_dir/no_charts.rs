@@ -14,6 +14,10 @@ pub fn is_picture(_: &str) -> bool {
     false
 }
 
+pub fn is_study_chart(_: &str) -> bool {
+    false
+}
+
 pub fn write_run<R>(_: R, _: Option<&Player<'_>>, _: &Path) -> Result<Vec<PathBuf>, CliError> {
     unavailable()
 }

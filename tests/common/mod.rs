@@ -3,7 +3,7 @@
 pub mod served;
 pub mod skip;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
 pub fn squall(arguments: &[&str]) -> Output {
@@ -33,6 +33,16 @@ pub fn out(output: &Output) -> String {
 
 pub fn json(output: &Output) -> serde_json::Value {
     serde_json::from_str(&out(output)).unwrap_or_else(|error| panic!("{error}: {}", out(output)))
+}
+
+/// Returns the files at or below `path` that contain a text.
+pub fn files_with(path: &Path, text: &str) -> Vec<String> {
+    if path.is_dir() {
+        let entries = std::fs::read_dir(path).expect("a folder").flatten();
+        return entries.flat_map(|entry| files_with(&entry.path(), text)).collect();
+    }
+    let has_text = std::fs::read(path).is_ok_and(|bytes| String::from_utf8_lossy(&bytes).contains(text));
+    Vec::from_iter(has_text.then(|| path.display().to_string()))
 }
 
 /// Creates an empty temporary folder for a test. `name` may contain slashes.

@@ -9,6 +9,9 @@ mod json_progress;
 mod key_moments;
 mod limits;
 mod other_builds;
+mod resuming;
 mod runs_table;
 mod table;
+#[cfg(unix)]
+mod targets;
 mod write_errors;

@@ -71,7 +71,7 @@ pub(crate) fn render_setting(
     ];
     outside.begin_template();
     let text = render_with(source, variables, &further, &|kind| outside.recover(kind));
-    outside.failure().cloned().map_or(text, Err)
+    outside.failure().map_or(text, Err)
 }
 
 /// `recover` may know the result of a template whose evaluation has failed, or a better reason.

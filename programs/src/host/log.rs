@@ -10,6 +10,7 @@ use sim_core::{SimDuration, Time};
 use super::{Ctx, Timer};
 use crate::diagnosis::{Diagnosis, shortened};
 use crate::exception::ExceptionReader;
+use crate::secrets;
 use crate::signs::{Sign, is_of_traceback, report_of};
 use crate::state::{self, MARKER};
 
@@ -23,7 +24,9 @@ pub(super) const LINE_MAX: usize = 2000;
 /// Maximum length of a state line that takes several steps.
 const STATE_BYTES_MAX: usize = 16 << 20;
 /// Number of bytes that the log shows of a file.
-const FILE_BYTES: u64 = 80;
+const FILE_BYTES: usize = 80;
+/// A secret may go on beyond them.
+const MASKED_BYTES: u64 = 4096;
 /// The time that a tool gets to finish its report.
 const REPORT_TIME: SimDuration = SimDuration::ms(500);
 /// The time that a runtime may take to exit after an uncaught exception.
@@ -59,7 +62,7 @@ impl Log {
     }
 
     pub(super) fn push(&mut self, line: &str, ctx: Ctx<'_, '_>) {
-        let line = shortened(line.trim_end(), LINE_MAX);
+        let line = shortened(&secrets::masked(line.trim_end()), LINE_MAX);
         if let Some((_, lines)) = &mut self.report {
             lines.extend((lines.len() < REPORT_LINES).then(|| line.clone()));
         } else if let Some(tool) = report_of(&line) {
@@ -82,7 +85,7 @@ impl Log {
             self.last_lines.pop_front();
         }
         self.last_lines.push_back(line.clone());
-        ctx.log(line);
+        write(line, ctx);
     }
 
     /// Returns the message of an exception that may have ended the program at `end`. It has survived an earlier one.
@@ -118,16 +121,20 @@ pub(super) fn list_files(folder: &Path, ctx: Ctx<'_, '_>) {
     let mut files = Vec::from_iter(entries.map(|entry| {
         let (name, mut start) = (entry.file_name().to_string_lossy().into_owned(), Vec::new());
         let Some(file) = entry.metadata().ok().filter(fs::Metadata::is_file) else { return name };
-        _ = fs::File::open(entry.path()).and_then(|open| open.take(FILE_BYTES).read_to_end(&mut start));
-        format!(
-            "{name} ({} bytes: {})",
-            file.len(),
-            String::from_utf8_lossy(&start).replace(char::is_control, " ")
-        )
+        _ = fs::File::open(entry.path()).and_then(|open| open.take(MASKED_BYTES).read_to_end(&mut start));
+        let start = secrets::masked(&String::from_utf8_lossy(&start)).replace(char::is_control, " ");
+        format!("{name} ({} bytes: {})", file.len(), &start[..start.floor_char_boundary(FILE_BYTES)])
     }));
     files.sort();
     let files = if files.is_empty() { "no file".into() } else { files.join(", ") };
-    ctx.log(format!("{NOTE}its folder has {}", shortened(&files, LINE_MAX)));
+    write(format!("{NOTE}its folder has {}", shortened(&secrets::masked(&files), LINE_MAX)), ctx);
+}
+
+/// Logs a masked line that has a program's text.
+pub(super) fn write(line: String, ctx: Ctx<'_, '_>) {
+    if let Some(line) = secrets::loggable(line) {
+        ctx.log(line);
+    }
 }
 
 fn ends_report(line: &str) -> bool {

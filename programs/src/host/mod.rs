@@ -19,7 +19,7 @@ use crate::session::{Address, Pending, Session};
 use crate::signs::{CLIENT, REFUSED, Sign};
 use crate::state::{Breach, ReportedState};
 use crate::workload::exchange::{Exchange, Progress};
-use crate::{consent, sources};
+use crate::{consent, secrets, sources};
 use log::Log;
 pub(crate) use log::NOTE;
 pub use log::{take_lines, take_log_lines};
@@ -127,7 +127,7 @@ impl Host {
     }
 
     pub(crate) fn last_error(&self) -> Option<&str> {
-        self.log.last_text()
+        self.log.last_text().filter(|_| secrets::shows_logs())
     }
 
     fn fail(&mut self, diagnosis: Diagnosis) {
@@ -257,7 +257,7 @@ impl Host {
                 let nodes = shortened(&self.session.names.join(", "), 60);
                 bad(format!(
                     "has the unknown \"{field}\" {}; the nodes are {nodes}",
-                    json!(shortened(name, 40))
+                    json!(shortened(&secrets::masked(name), 40))
                 ))
             })
         };
@@ -345,7 +345,7 @@ impl Host {
 /// Marks a reply that does not help its client, and quotes it in the log.
 fn note(sign: Sign, remark: &str, line: &str, ctx: Ctx<'_, '_>) {
     ctx.mark(sign.mark());
-    ctx.log(format!("{NOTE}{remark}: {}", shortened(line.trim(), log::LINE_MAX)));
+    log::write(format!("{NOTE}{remark}: {}", shortened(&secrets::masked(line.trim()), log::LINE_MAX)), ctx);
 }
 
 fn clocks(ctx: Ctx<'_, '_>) -> Clocks {

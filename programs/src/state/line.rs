@@ -199,7 +199,7 @@ fn normalised(value: Json) -> Json {
 
 /// Formats a value for a message.
 pub(super) fn quoted(value: &Json) -> String {
-    shortened(&value.to_string(), 160)
+    shortened(&crate::secrets::masked(&value.to_string()), 160)
 }
 
 fn whole_number(value: &Json) -> Option<u64> {

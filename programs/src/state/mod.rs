@@ -16,6 +16,7 @@ use sim_core::__private::Record;
 
 use crate::diagnosis::shortened;
 use crate::message::intern;
+use crate::secrets;
 use line::{Checked, Line, quoted};
 pub(crate) use line::{MARKER, is_whole};
 use log::{Change, Log};
@@ -347,7 +348,8 @@ impl Reports {
         for (name, holds) in line.assertions {
             self.assertions += 1;
             if !holds {
-                let property = intern(&format!("{ASSERTION}{}", shortened(&name, 160)));
+                let property =
+                    intern(&format!("{ASSERTION}{}", shortened(&secrets::masked_result(&name), 160)));
                 Breach::unless(self.ignores(property), property, || {
                     format!("fails its assertion {}", quoted(&name.into()))
                 })?;

@@ -8,6 +8,7 @@ use sim_core::LogEntry;
 use super::ReportedState;
 use super::line::Checked;
 use crate::diagnosis::shortened;
+use crate::secrets;
 
 /// Maximum number of characters in a cell of the grid of logs.
 const LABEL_MAX: usize = 12;
@@ -57,10 +58,8 @@ impl ReportedState {
 }
 
 fn plain(value: &Json) -> String {
-    value
-        .as_str()
-        .filter(|text| !text.contains(char::is_control))
-        .map_or_else(|| value.to_string(), String::from)
+    let text = value.as_str().filter(|text| !text.contains(char::is_control));
+    secrets::masked(&text.map_or_else(|| value.to_string(), String::from))
 }
 
 /// Abbreviates the request of `lin-kv` within a command, or a command that is empty.

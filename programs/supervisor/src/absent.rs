@@ -2,9 +2,11 @@
 
 use std::convert::Infallible;
 use std::io;
-use std::time::Duration;
+use std::path::Path;
+use std::time::{Duration, SystemTime};
 
 use crate::command::Command;
+use crate::inputs::Input;
 use crate::inspection::Inspection;
 use crate::step::{Clocks, Step};
 
@@ -19,6 +21,18 @@ pub(crate) fn probe() -> Result<(), String> {
 
 pub(crate) fn has_real_counter() -> bool {
     false
+}
+
+pub(crate) fn stamp(_: &Input) -> u64 {
+    0
+}
+
+pub(crate) fn environment_stamp(_: &Command) -> u64 {
+    0
+}
+
+pub(crate) fn changed_at(_: &Path) -> Option<SystemTime> {
+    None
 }
 
 impl Program {

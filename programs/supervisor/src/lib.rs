@@ -10,6 +10,7 @@ mod command;
 mod environment;
 mod executable;
 mod forks;
+mod inputs;
 mod inspection;
 mod process;
 mod shims;
@@ -34,6 +35,8 @@ pub use executable::SpawnError;
 pub use executable::is_program;
 pub use forks::forking;
 #[doc(hidden)]
+pub use inputs::{Input, environment_stamp, inputs_after, inputs_are_steady};
+#[doc(hidden)]
 pub use inspection::{Connection, CoreWriter, Inspection, Stopped, Visitor};
 pub use process::Process;
 #[doc(hidden)]
@@ -46,6 +49,6 @@ pub use step::{Clocks, End, Step};
 ))]
 #[doc(hidden)]
 pub use traced::{
-    Cause, Damage, Damaged, FileSystem, Image, Input, Loss, Lost, Machine, Mount, MountSource, PowerLoss,
-    Stalled, SyncOutcome, Ticket,
+    Cause, Damage, Damaged, FileSystem, Image, Loss, Lost, Machine, Mount, MountSource, PowerLoss, Stalled,
+    SyncOutcome, Ticket,
 };

@@ -1,7 +1,6 @@
-//! Writes report files atomically, through a temporary file in the same folder and a rename.
+//! Hands the files of a report to Squall's one writer.
 
-use std::fs;
-use std::io::{self, Write};
+use std::io;
 use std::path::{Path, PathBuf};
 
 /// File name of a report's HTML page.
@@ -23,7 +22,8 @@ pub enum ReportError {
 /// # Errors
 /// [`ReportError::Folder`].
 pub fn make_folder(path: &Path) -> Result<(), ReportError> {
-    fs::create_dir_all(path).map_err(|source| ReportError::Folder { path: path.to_path_buf(), source })
+    output::folder::create(path)
+        .map_err(|error| ReportError::Folder { path: error.path, source: error.reason.into() })
 }
 
 /// Atomically writes the file `name` in `folder` and returns its path.
@@ -31,31 +31,17 @@ pub fn make_folder(path: &Path) -> Result<(), ReportError> {
 /// # Errors
 /// [`ReportError::File`]; no temporary file is left behind.
 pub fn write_file(folder: &Path, name: &str, content: &str) -> Result<PathBuf, ReportError> {
-    let path = folder.join(name);
-    // Use a fixed temporary name, so that the next write replaces any file left by a killed process.
-    let temporary = folder.join(format!(".{name}.part"));
-    let written = fs::File::create(&temporary)
-        .and_then(|mut file| file.write_all(content.as_bytes()).and_then(|()| file.sync_all()))
-        .and_then(|()| fs::rename(&temporary, &path));
-    match written {
-        Ok(()) => Ok(path),
-        Err(source) => {
-            // Ignore cleanup errors: the original error matters, and the file may not exist.
-            let _ = fs::remove_file(&temporary);
-            Err(ReportError::File { path, source })
-        }
-    }
+    output::folder::write(folder, name, content).map_err(unwritten)
 }
 
-/// Removes a file left by an earlier report, if it exists.
+/// Removes a file left by an earlier report. A user's file of that name stays.
 ///
 /// # Errors
 /// [`ReportError::File`].
 pub fn remove_stale(folder: &Path, name: &str) -> Result<(), ReportError> {
-    let path = folder.join(name);
-    match fs::remove_file(&path) {
-        Ok(()) => Ok(()),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-        Err(source) => Err(ReportError::File { path, source }),
-    }
+    output::folder::remove(folder, name).map_err(unwritten)
+}
+
+fn unwritten(error: output::Error) -> ReportError {
+    ReportError::File { path: error.path, source: error.reason.into() }
 }

@@ -47,7 +47,8 @@ const CHARTS: [&str; 14] = [
 ];
 
 /// Returns whether a study can write a chart with this file stem, such as `effect` or `effect-2`.
-pub(super) fn is_study_chart(stem: &str) -> bool {
+#[must_use]
+pub fn is_study_chart(stem: &str) -> bool {
     let sheet =
         stem.split_once('-').filter(|(_, number)| number.parse::<usize>().is_ok_and(|number| number > 0));
     CHARTS.contains(&sheet.map_or(stem, |(name, _)| name))
@@ -72,7 +73,9 @@ fn write_charts(
         if sheets.len() > 1 && name != "curve" {
             paths.push(write_file(folder, &file(0), &overview(name, &sheets))?);
         } else {
-            remove_stale(folder, &first)?;
+            if name != "curve" {
+                remove_stale(folder, &first)?;
+            }
             first = file(0);
         }
         for (file, svg) in [first].into_iter().chain((1..).map(file)).zip(sheets) {

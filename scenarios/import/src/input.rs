@@ -68,7 +68,7 @@ impl Input {
             let is_empty = path.metadata().is_ok_and(|data| data.is_file() && data.len() == 0);
             match input.open(path, &mut report) {
                 Err(error) if is_empty || !paths.contains(path) => skipped.push(error),
-                result => result?,
+                result => result.map(|()| files::note_input(path))?,
             }
         }
         if skipped.len() == found.len() && !skipped.is_empty() {

@@ -10,7 +10,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
-use super::disk::Disk;
+use output::disk::Disk;
+
 use super::folder::Folder;
 use super::log::{Log, RUNS};
 use super::log_format::{Builds, Lines, line};

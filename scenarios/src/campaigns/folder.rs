@@ -1,22 +1,19 @@
 //! The output folder given by `--out`. A lock admits one writing process at a time, and files are replaced atomically.
 //! A file that cannot be read is reported as an error, never treated as empty.
 
-use std::fs::{File, OpenOptions, TryLockError};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use super::disk::{Disk, RealDisk, replace};
-use crate::format::error::ScenarioError;
+use output::FolderLock;
+use output::disk::{Disk, RealDisk, replace};
 
-/// Name of the lock file. The OS releases the lock when the process exits for any reason. The file is never deleted,
-/// because that could let two processes take the lock.
-pub const LOCK: &str = "squall.lock";
+use crate::format::error::ScenarioError;
 
 /// An open output folder.
 pub struct Folder {
     path: PathBuf,
     disk: Box<dyn Disk>,
-    lock: Option<File>,
+    lock: Option<FolderLock>,
 }
 
 impl Folder {
@@ -25,7 +22,7 @@ impl Folder {
     /// # Errors
     /// If another process has the lock, or the folder cannot be created or written.
     pub fn open(path: &Path) -> Result<Folder, ScenarioError> {
-        Folder::open_and_lock(path, false)
+        Folder::lock(path, false).map_err(unwritten)
     }
 
     /// Like `open`, but waits for the lock.
@@ -33,31 +30,16 @@ impl Folder {
     /// # Errors
     /// If the folder cannot be created or written.
     pub fn open_when_free(path: &Path) -> Result<Folder, ScenarioError> {
-        Folder::open_and_lock(path, true)
+        Folder::lock(path, true).map_err(unwritten)
     }
 
-    fn open_and_lock(path: &Path, waits: bool) -> Result<Folder, ScenarioError> {
-        let unwritable = |reason| ScenarioError::Unreadable { path: path.display().to_string(), why: reason };
-        std::fs::create_dir_all(path).map_err(unwritable)?;
-        // Windows cannot lock a file that is open only for appending.
-        let file = OpenOptions::new()
-            .create(true)
-            .read(true)
-            .append(true)
-            .open(path.join(LOCK))
-            .map_err(unwritable)?;
-        let lock = match file.try_lock() {
-            Ok(()) => Some(file),
-            Err(TryLockError::WouldBlock) if waits => file.lock().is_ok().then_some(file),
-            Err(TryLockError::WouldBlock) => {
-                return Err(ScenarioError::Folder(format!(
-                    "{}: another squall is writing into this folder. Wait for it to end, or choose another --out",
-                    path.display()
-                )));
-            }
-            // Some file systems do not support locks, so continue without one.
-            Err(TryLockError::Error(_)) => None,
-        };
+    /// Like `open`. With `waits`, waits for the lock.
+    ///
+    /// # Errors
+    /// See `open`.
+    #[doc(hidden)]
+    pub fn lock(path: &Path, waits: bool) -> Result<Folder, output::Error> {
+        let lock = Some(FolderLock::take(path, waits)?);
         Ok(Folder { path: path.to_path_buf(), disk: Box::new(RealDisk), lock })
     }
 
@@ -82,7 +64,7 @@ impl Folder {
     /// Returns true if this process has the lock. Always false on a file system without lock support.
     #[must_use]
     pub fn is_locked(&self) -> bool {
-        self.lock.is_some()
+        self.lock.as_ref().is_some_and(FolderLock::is_held)
     }
 
     /// Reads a file in the folder. Returns `None` only if the file does not exist.
@@ -94,11 +76,16 @@ impl Folder {
         self.disk.read(&path).map_err(|reason| io_error(&path, reason))
     }
 
-    /// Atomically replaces a file in the folder.
+    /// Writes a file into the folder.
     ///
     /// # Errors
-    /// Any I/O error. The file is never left partly written.
+    /// If that would replace a user's work, and any I/O error. The file is never left partly written.
     pub fn write(&self, name: &str, bytes: &[u8]) -> Result<(), ScenarioError> {
+        output::folder::write(&self.path, name, bytes).map(drop).map_err(unwritten)
+    }
+
+    /// Replaces a file that Squall has read and recognised, with contents that keep all of it that counts.
+    pub(super) fn update(&self, name: &str, bytes: &[u8]) -> Result<(), ScenarioError> {
         let path = self.path.join(name);
         replace(&*self.disk, &path, bytes).map_err(|reason| io_error(&path, reason))
     }
@@ -109,6 +96,13 @@ impl Folder {
 
     pub(super) fn sync(&self, name: &str) -> io::Result<()> {
         self.disk.sync(&self.path.join(name))
+    }
+}
+
+fn unwritten(error: output::Error) -> ScenarioError {
+    match error.reason {
+        output::Reason::Busy => ScenarioError::Folder(error.to_string()),
+        reason => io_error(&error.path, reason.into()),
     }
 }
 

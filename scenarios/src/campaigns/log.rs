@@ -11,7 +11,8 @@ use std::time::{Duration, Instant};
 use serde::Serialize;
 
 use super::folder::{Folder, io_error};
-use super::log_format::{Builds, Lines, canonicalize, line, repair};
+use super::log_format::{Builds, Lines, canonicalize, line, repair, retire};
+use super::premises::PremiseFile;
 use crate::format::error::ScenarioError;
 
 /// File name of the log of `explore`.
@@ -27,6 +28,8 @@ pub struct Log<'a> {
     folder: &'a Folder,
     name: &'static str,
     found: Lines,
+    /// Why the runs of this build that it had do not count.
+    staleness: Option<String>,
     end: Mutex<WriteBuffer>,
 }
 
@@ -34,6 +37,7 @@ pub struct Log<'a> {
 struct WriteBuffer {
     unwritten: Vec<u8>,
     synced: Instant,
+    premises: PremiseFile,
 }
 
 impl<'a> Log<'a> {
@@ -49,11 +53,25 @@ impl<'a> Log<'a> {
                 folder.path().join(name).display()
             )));
         };
-        if found.is_none_or(|found| found != text) {
-            folder.write(name, &text)?;
+        let mut premises = PremiseFile::read(folder, name)?;
+        let (mut lines, mut staleness) = (Lines::parse(text, Builds::This), premises.failure());
+        if staleness.is_some() {
+            staleness = staleness.filter(|_| lines.runs().next().is_some());
+            lines = Lines::parse(retire(lines.text()), Builds::This);
+            premises.clear();
         }
-        let end = Mutex::new(WriteBuffer { unwritten: Vec::new(), synced: now() });
-        Ok(Log { folder, name, found: Lines::parse(text, Builds::This), end })
+        if found.is_none_or(|found| found != lines.text()) {
+            folder.update(name, lines.text())?;
+        }
+        let end = Mutex::new(WriteBuffer { unwritten: Vec::new(), synced: now(), premises });
+        Ok(Log { folder, name, found: lines, staleness, end })
+    }
+
+    /// Returns why stored runs of programs must run again, if any must.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn staleness(&self) -> Option<&str> {
+        self.staleness.as_deref()
     }
 
     /// Returns the runs that the log contained when it was opened.
@@ -65,11 +83,16 @@ impl<'a> Log<'a> {
 
     /// Appends a run. Bytes that cannot be written stay buffered, and are retried with the next run and on `close`.
     pub fn add<T: Serialize>(&self, hash: &str, seed: u64, run: &T) {
-        self.add_lines(line(hash, seed, run).as_bytes());
+        self.append(line(hash, seed, run).as_bytes());
     }
 
     /// Appends raw lines, such as those of another log.
     pub fn add_lines(&self, lines: &[u8]) {
+        self.end.lock().unwrap_or_else(PoisonError::into_inner).premises.admit_foreign_runs();
+        self.append(lines);
+    }
+
+    fn append(&self, lines: &[u8]) {
         let mut end = self.end.lock().unwrap_or_else(PoisonError::into_inner);
         end.unwritten.extend_from_slice(lines);
         if self.write(&mut end).is_ok()
@@ -80,11 +103,15 @@ impl<'a> Log<'a> {
         }
     }
 
-    fn write(&self, end: &mut WriteBuffer) -> io::Result<()> {
+    fn write(&self, end: &mut WriteBuffer) -> Result<(), ScenarioError> {
+        if !end.unwritten.is_empty() {
+            end.premises.save(self.folder)?;
+        }
+        let failed = |reason| io_error(&self.folder.path().join(self.name), reason);
         while !end.unwritten.is_empty() {
-            let taken = self.folder.append(self.name, &end.unwritten)?;
+            let taken = self.folder.append(self.name, &end.unwritten).map_err(failed)?;
             if taken == 0 {
-                return Err(io::ErrorKind::WriteZero.into());
+                return Err(failed(io::ErrorKind::WriteZero.into()));
             }
             end.unwritten.drain(..taken);
         }
@@ -97,14 +124,14 @@ impl<'a> Log<'a> {
     /// If a write fails. Runs already in the file are preserved.
     pub fn close(&self) -> Result<(), ScenarioError> {
         let mut end = self.end.lock().unwrap_or_else(PoisonError::into_inner);
-        self.write(&mut end).map_err(|reason| io_error(&self.folder.path().join(self.name), reason))?;
+        self.write(&mut end)?;
         let text = self.folder.read(self.name)?.unwrap_or_default();
         let ordered = canonicalize(&text);
         if ordered == text {
             let synced = self.folder.sync(self.name);
             return synced.map_err(|reason| io_error(&self.folder.path().join(self.name), reason));
         }
-        self.folder.write(self.name, &ordered)
+        self.folder.update(self.name, &ordered)
     }
 }
 

@@ -3,7 +3,7 @@
 //! A log may contain runs of several scenarios and builds. Only runs of the current build are reused. All other lines
 //! are preserved unchanged.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use serde::de::DeserializeOwned;
@@ -75,6 +75,10 @@ impl Lines {
             lines.ranges.entry(head.scenario).or_default().insert(head.seed, range);
         }
         lines
+    }
+
+    pub(super) fn text(&self) -> &[u8] {
+        &self.text
     }
 
     /// Deserializes a run. Returns `None` if its line is missing or invalid.
@@ -149,6 +153,27 @@ fn begins_a_line(text: &[u8]) -> bool {
     const BEGIN: &[u8] = b"{\"scenario\":\"";
     let both = text.len().min(BEGIN.len());
     text[..both] == BEGIN[..both]
+}
+
+/// Returns the log with the runs of this build marked as stale. They stay, as those of another build do.
+pub(super) fn retire(text: &[u8]) -> Vec<u8> {
+    let [current, stale] = [build(), &format!("{}-stale", build())].map(|id| format!("\"version\":\"{id}\""));
+    let mut retired = BTreeSet::new();
+    let mut all = Vec::with_capacity(text.len());
+    for (range, head) in heads(text) {
+        let Some(head) = head.filter(|head| head.version.starts_with(build())) else {
+            all.extend_from_slice(&text[range]);
+            continue;
+        };
+        let mut line = String::from_utf8_lossy(&text[range]).into_owned();
+        if head.version == build() {
+            line = line.replacen(&current, &stale, 1);
+        }
+        if retired.insert(line.clone()) {
+            all.extend(line.into_bytes());
+        }
+    }
+    all
 }
 
 /// Returns the log in canonical order. Lines that are not this build's runs come first, in their original order. This

@@ -63,6 +63,15 @@ impl RunManifest {
         })
     }
 
+    /// Stores a manifest that has all of the folder's earlier one.
+    ///
+    /// # Errors
+    /// If the file cannot be written.
+    #[doc(hidden)]
+    pub fn write(&self, folder: &Folder) -> Result<(), ScenarioError> {
+        folder.update(RUN_MANIFEST, self.to_text().as_bytes())
+    }
+
     /// Serializes the manifest as JSON.
     #[must_use]
     pub fn to_text(&self) -> String {

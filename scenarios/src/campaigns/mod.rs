@@ -1,19 +1,20 @@
 //! The campaign runner: runs scenarios with many seeds in parallel, with support for resuming from an output folder and
 //! for sharding.
 //!
-//! `explore`, `compare`, `sweep` and `metastable` are built on it. [`disk`] abstracts the file system, and [`folder`]
-//! locks and writes the output folder. `log_format` and [`log`] store finished runs, and [`manifest`] their
+//! `explore`, `compare`, `sweep` and `metastable` are built on it. [`folder`] is the output folder. `log_format` and
+//! [`log`] store finished runs, `premises` the files that those have read, and [`manifest`] their
 //! scenarios. [`seeds`] shards the seeds, and `run_summary` is the per-run summary that comparisons store. `caveat_tally` counts the caveats of runs.
 
 pub(crate) mod caveat_tally;
 #[cfg(test)]
 mod crash_disk;
-pub(crate) mod disk;
 pub(crate) mod failures;
 pub(crate) mod folder;
 pub(crate) mod log;
 pub(crate) mod log_format;
 pub(crate) mod manifest;
+#[cfg_attr(not(feature = "programs"), path = "no_premises.rs")]
+pub(crate) mod premises;
 pub(crate) mod property_tally;
 pub(crate) mod run_summary;
 pub(crate) mod seeds;
@@ -35,7 +36,7 @@ use crate::format::validated::ValidScenario;
 use crate::runner::{Outcome, RunOptions, run_for_summary, run_with_pulse};
 use folder::Folder;
 use log::Log;
-use manifest::{RUN_MANIFEST, RunManifest};
+use manifest::RunManifest;
 use seeds::Seeds;
 
 pub(crate) use run_summary::LoggedSummary;
@@ -224,7 +225,7 @@ impl<'a> Campaign<'a> {
 impl OutputDir<'_> {
     fn write_manifest(&mut self) -> Result<(), ScenarioError> {
         if self.is_dirty {
-            self.folder.write(RUN_MANIFEST, self.recipe.to_text().as_bytes())?;
+            self.recipe.write(self.folder)?;
             self.is_dirty = false;
         }
         Ok(())

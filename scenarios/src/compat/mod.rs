@@ -48,10 +48,11 @@ pub mod campaign {
     };
     pub use crate::compat::released::{Candidate, Summarize as Kept};
     pub mod disk {
-        pub use crate::campaigns::disk::{Disk, RealDisk as System, replace, replace_by};
+        pub use output::disk::{Disk, RealDisk as System, replace};
     }
     pub mod folder {
-        pub use crate::campaigns::folder::{Folder, LOCK};
+        pub use crate::campaigns::folder::Folder;
+        pub use output::LOCK;
     }
     pub mod lines {
         pub use crate::campaigns::log_format::{Builds, Lines};

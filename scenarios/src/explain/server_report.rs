@@ -18,7 +18,7 @@ use crate::runner::recording::{WholeRecording, run_for_player};
 use crate::runner::{Outcome, PartialRun};
 
 /// The first words of a report's `README.txt`.
-pub const SERVER_REPORT_TITLE: &str = "A run of real servers under Squall";
+const SERVER_REPORT_TITLE: &str = "A run of real servers under Squall";
 
 const METHOD: &str = "  The binaries are unmodified. Their network, disk and clocks are simulated, and their threads \
     run one at a time.\n  To repeat the run with the same binaries: squall replay --allow-programs FOLDER, with the \
@@ -72,7 +72,7 @@ impl ServerEvidence {
         folder: &Path,
     ) -> io::Result<()> {
         let record = &outcome.record;
-        for node in &record.nodes {
+        for node in record.nodes.iter().filter(|_| programs::__private::secrets::shows_logs()) {
             fs::create_dir_all(folder.join(&node.name))?;
             fs::write(
                 folder.join(&node.name).join("log"),

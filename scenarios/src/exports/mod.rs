@@ -34,7 +34,7 @@ use crate::runner::{reports_panics, with_scenario_id};
 
 pub use columns::{ColumnNames, snake_case};
 pub use curves::{INTERVALS_MAX, min_step};
-pub use timeseries::{TIMESERIES_HEAD, write_timeseries};
+pub use timeseries::write_timeseries;
 
 /// An export format for an external tool.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -7,9 +7,6 @@ use sim_core::{SimDuration, Time};
 
 use super::curves::{self, Grid};
 
-/// The start of the first line, which is the same for every run.
-pub const TIMESERIES_HEAD: &str = "time_s,offered_per_s,ok_per_s,";
-
 pub(super) const STEP_MIN: SimDuration = SimDuration(1_000);
 
 /// Writes the curves of a whole run, with the default step.

@@ -53,10 +53,9 @@ pub fn program() -> &'static str {
     if let Some(consent) = programs::__private::Consent::in_use() {
         let bin =
             consent.bin.as_deref().map(|bin| format!(" --bin {}", crate::format::escape::file_argument(bin)));
-        let trust = if consent.is_trusted { " --allow-programs" } else { "" };
-        let option =
-            |(name, value)| format!(" --env {}", crate::format::escape::quoted(&format!("{name}={value}")));
-        let env: String = consent.env.iter().map(option).collect();
+        let trust = if consent.needs_trust() { " --allow-programs" } else { "" };
+        let option = |name: &String| format!(" --env {}", crate::format::escape::quoted(name));
+        let env: String = consent.env.keys().map(option).collect();
         return programs::intern(&format!("{name}{trust}{}{env}", bin.unwrap_or_default()));
     }
     name

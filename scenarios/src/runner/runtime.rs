@@ -42,12 +42,20 @@ pub(crate) fn warmed<T>(scenario: &Scenario, run: &mut dyn FnMut() -> T) -> T {
 }
 
 fn waits_for_log(fault: &PlannedFault) -> bool {
+    awaited_logs(fault).next().is_some()
+}
+
+/// Returns the patterns of the lines that begin or end a fault.
+pub(super) fn awaited_logs(fault: &PlannedFault) -> impl Iterator<Item = &str> {
     let events = match &fault.when {
         Trigger::On { event, .. } => std::slice::from_ref(event),
         Trigger::InOrder { events, .. } => events,
         _ => &[],
     };
-    events.iter().chain(&fault.until).any(|event| matches!(event, TriggerCondition::Logs(_)))
+    events.iter().chain(&fault.until).filter_map(|event| match event {
+        TriggerCondition::Logs(pattern) => Some(pattern.as_str()),
+        _ => None,
+    })
 }
 
 fn reach(scenario: &Scenario) -> FaultReach {

@@ -11,6 +11,7 @@ use crate::campaigns::folder::Folder;
 use crate::campaigns::log::{RUNS, WORLDS};
 use crate::campaigns::log_format::{Builds, Lines};
 use crate::campaigns::manifest::RunManifest;
+use crate::campaigns::premises::PremiseFile;
 use crate::campaigns::seeds::{SeedShard, Seeds};
 use crate::campaigns::{RunKey, RunTable};
 use crate::decide::compare::dominance::MARGIN;
@@ -91,6 +92,9 @@ pub fn merge(dirs: &[PathBuf]) -> Result<Merged, ScenarioError> {
         let own = RunManifest::read(&folder)?;
         if manifest.version.starts_with(&format!("{}.", build())) {
             own.scenarios().keys().try_for_each(|hash| own.load(hash).map(drop))?;
+        }
+        if let Some(reason) = PremiseFile::read(&folder, log)?.failure_of_shard() {
+            return refuse(format!("{}: {reason} since this shard ran; run it again", dir.display()));
         }
         // Accept hunt logs from other builds too: a hunt's failures are capsules, and each capsule records its own
         // build.

@@ -16,6 +16,7 @@ pub fn read(path: &Path) -> Result<String> {
         return Err(Error::new(ErrorKind::IsADirectory, "is a directory; name a file in it"));
     }
     let bytes = std::fs::read(path)?;
+    crate::note_input(path);
     text(&bytes).map(Cow::into_owned)
 }
 

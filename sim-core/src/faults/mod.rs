@@ -20,7 +20,7 @@ pub use kind::{FaultArea, FaultKind};
 pub use planned::PlannedFault;
 pub use spec::FaultSpec;
 pub use target::Target;
-pub use trigger::{Trigger, TriggerCondition};
+pub use trigger::{Trigger, TriggerCondition, log_matches};
 
 /// The mark (named event) recorded when a fault finds no target. That happens if the targets are already down, if
 /// `keep_up` protects them, or if no node has the targeted role.

@@ -165,3 +165,9 @@ impl Trigger {
         }
     }
 }
+
+/// Returns whether a line of a log satisfies [`TriggerCondition::Logs`] with this pattern.
+#[must_use]
+pub fn log_matches(line: &str, pattern: &str) -> bool {
+    pattern.split('*').try_fold(line, |rest, part| Some(rest.split_once(part)?.1)).is_some()
+}

@@ -26,9 +26,10 @@ use sim_core::SimDuration;
 
 use crate::cli::error::{CliError, cli_error};
 use crate::cli::error_document::ErrorDetails;
-use crate::cli::{campaign, usage_errors};
+use crate::cli::usage_errors;
 use crate::input::file_error::FileError;
-use crate::out_dir::overwrite_guard::HISTORY_EDN;
+use crate::out_dir::HISTORY_EDN;
+use crate::out_dir::folder::{self, Contents};
 use crate::out_dir::{charts, deferred_errors};
 use crate::terminal::{print, print_json};
 use choice::ModelChoice;
@@ -209,7 +210,7 @@ pub fn run(args: &CheckArgs) -> Result<ExitCode, CliError> {
         .transpose()
         .map_err(cli_error)?;
     // Hold the folder's lock until the command ends, so that no other process writes to it.
-    let folder = campaign::folder_or_defer(args.out.as_deref(), None)?;
+    let folder = folder::open(args.out.as_deref(), Contents::Other)?;
     let out = folder.as_ref().map(|folder| folder.path());
     let (mut violated, mut open, mut first_error) = (false, false, None);
     let mut total = Timings::default();
@@ -287,6 +288,7 @@ fn check_file(
             format!("a directory without a {HISTORY_EDN}; name a history file")
         ));
     }
+    files::note_input(file);
     let read = std::fs::read(file).map_err(|source| FormatError::Io { file: name.clone(), source });
     let read = read.and_then(|bytes| Ok((read_history(&name, &bytes, &options)?, bytes)));
     timings.parsing = start.elapsed();

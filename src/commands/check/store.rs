@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use checks::__private::MAELSTROM_WORKLOADS;
 
-use crate::out_dir::overwrite_guard::{HISTORY_EDN, HISTORY_JSON};
+use crate::out_dir::{HISTORY_EDN, HISTORY_JSON};
 
 /// History file names in a store, in order of preference. history.txt omits times and marks.
 const HISTORIES: [&str; 4] = [HISTORY_EDN, "history.edn.gz", HISTORY_JSON, "history.txt"];

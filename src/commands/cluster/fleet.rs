@@ -14,9 +14,9 @@ use scenarios::RunOptions;
 
 use super::arguments::ReportArgs;
 use super::job::{RESULT, State};
-use crate::cli::campaign;
 use crate::cli::error::{CliError, cli_error};
-use crate::out_dir::{self, atomic_write};
+use crate::out_dir;
+use crate::out_dir::folder::{self, Contents};
 use crate::terminal;
 
 /// A finished job and its results.
@@ -36,9 +36,8 @@ pub fn report(args: &ReportArgs) -> Result<ExitCode, CliError> {
         }
     }
     jobs.sort_by_key(|job| std::cmp::Reverse(job.state.ended));
-    let _folder = campaign::folder(Some(&args.out))?;
-    let page = args.out.join(PAGE);
-    atomic_write::write_atomic(&page, fleet_page(&fleet(&jobs, &args.out)?).as_bytes())?;
+    let _folder = folder::open(Some(&args.out), Contents::Report)?;
+    let page = output::folder::write(&args.out, PAGE, fleet_page(&fleet(&jobs, &args.out)?))?;
     terminal::print(&format!("{} jobs: {}\n", jobs.len(), page.display()))?;
     Ok(ExitCode::SUCCESS)
 }

@@ -16,7 +16,6 @@ use super::engine::{Queue, SHARD_SCRIPT, Scheduler};
 use super::shell::sh_quote;
 use crate::cli::error::{CliError, cli_error};
 use crate::commands::merge::MergeArgs;
-use crate::out_dir::atomic_write;
 
 /// Name of the file that stores a job's `State`.
 pub const STATE_FILE: &str = "job.json";
@@ -135,11 +134,11 @@ impl<'a> Job<'a> {
     /// Writes the job's scripts and state file, and returns the state.
     pub fn write(&self) -> Result<State, CliError> {
         let state = self.load_state()?;
-        atomic_write::make_dir(&self.dir.join("logs"))?;
-        atomic_write::make_dir(&self.dir.join("shards"))?;
-        atomic_write::write_atomic(&self.dir.join(SHARD_SCRIPT), self.script().as_bytes())?;
-        let text = self.engine.text(self);
-        atomic_write::write_atomic(&self.dir.join(self.engine.file()), text.as_bytes())?;
+        output::folder::check_names(&self.dir, &[SHARD_SCRIPT, self.engine.file()], false)?;
+        output::folder::create(&self.dir.join("logs"))?;
+        output::folder::create(&self.dir.join("shards"))?;
+        output::folder::write(&self.dir, SHARD_SCRIPT, self.script())?;
+        output::folder::write(&self.dir, self.engine.file(), self.engine.text(self))?;
         self.save_state(&state)?;
         Ok(state)
     }
@@ -232,7 +231,8 @@ exec {program} {name} --shard "$shard/{shards}" --out {there}/shards/"$shard"{jo
     /// Writes `state` to `job.json`.
     pub fn save_state(&self, state: &State) -> Result<(), CliError> {
         let text = serde_json::to_string_pretty(state).map_err(cli_error)? + "\n";
-        atomic_write::write_atomic(&self.dir.join(STATE_FILE), text.as_bytes())
+        // `load_state` has recognised the file as this job's.
+        Ok(output::update(&self.dir.join(STATE_FILE), |_| Ok(text))?)
     }
 
     /// Returns the output folder of each shard.

@@ -57,6 +57,8 @@ pub fn cluster(args: &ClusterArgs) -> Result<ExitCode, CliError> {
         [consent, words].concat()
     };
     let planned = plan_command(name, &words)?;
+    #[cfg(feature = "programs")]
+    let words = crate::cli::consent::without_values(&words);
     if args.stop_after.is_some() && name != "explore" {
         return Err(cli_error(format!(
             "--stop-after requires explore: the shards of {name} are judged together"
@@ -71,6 +73,10 @@ pub fn cluster(args: &ClusterArgs) -> Result<ExitCode, CliError> {
     let known = job.write()?;
     if engine == Scheduler::Kubernetes && Path::new(&job.paths().1).is_absolute() {
         say!("squall: --out is outside the current directory, so the pods will not find it on the volume");
+    }
+    #[cfg(feature = "programs")]
+    for name in scenarios::programs::__private::Consent::granted().env.keys() {
+        say!("squall: the job's files have only the name of {name}; set it in the workers' environment");
     }
     if job.missing().is_empty() {
         say!("squall: all shards in {} have ended", job.dir.display());

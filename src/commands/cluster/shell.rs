@@ -15,7 +15,11 @@ pub fn run(args: &[&str]) -> Result<String, CliError> {
 /// Runs a command in `dir` and returns its standard output.
 pub fn run_in(dir: &Path, args: &[impl AsRef<str>]) -> Result<String, CliError> {
     let args: Vec<&str> = args.iter().map(AsRef::as_ref).collect();
-    let output = Command::new(args[0]).args(&args[1..]).current_dir(dir).output();
+    let mut command = Command::new(args[0]);
+    // The job's files have only their names, and Slurm passes them on.
+    #[cfg(feature = "programs")]
+    command.envs(scenarios::programs::__private::Consent::granted().env);
+    let output = command.args(&args[1..]).current_dir(dir).output();
     let output = output.map_err(|error| cli_error(format!("{}: {error}", args[0])))?;
     if !output.status.success() {
         let error = String::from_utf8_lossy(&output.stderr);

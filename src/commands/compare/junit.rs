@@ -1,13 +1,13 @@
 //! Writes the results of `compare --gate` as JUnit XML for CI systems.
 
-use std::path::Path;
+use output::Target;
 
 use super::review::Review;
 use crate::cli::error::CliError;
 use crate::out_dir::junit::{self, TestCase, TestSuite};
 
 /// Writes one test case for each day, candidate and gate.
-pub fn write(path: &Path, review: &Review) -> Result<(), CliError> {
+pub fn write(file: &Target, review: &Review) -> Result<(), CliError> {
     let mut cases = Vec::new();
     for day in &review.days {
         for passage in &day.found.passages {
@@ -27,5 +27,5 @@ pub fn write(path: &Path, review: &Review) -> Result<(), CliError> {
     }
     let found = &review.usual().found;
     let name = format!("squall compare against {}", found.labels[found.baseline]);
-    junit::write(path, &[TestSuite { name, cases }])
+    junit::write(file, &[TestSuite { name, cases }])
 }

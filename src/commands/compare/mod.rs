@@ -16,6 +16,7 @@ use std::process::ExitCode;
 use std::sync::atomic::AtomicBool;
 
 use clap::{Args, ValueHint};
+use output::{Kind, Target};
 use scenarios::__private::compare::{Coverage, Judged, has_unknowns, refute};
 use scenarios::__private::{
     Folder, Gate, Manifest, Requirement, SeedShard, Vary, WORLDS, listed, quoted, sources,
@@ -28,8 +29,8 @@ use crate::cli::arguments::{Detail, LimitArgs, Seeds, seeds};
 use crate::cli::error::{CliError, cli_error};
 use crate::cli::signals::{self, on_ctrl_c, quietly};
 use crate::cli::{campaign, determinism_guard};
-use crate::out_dir::atomic_write::write_atomic;
-use crate::out_dir::{charts, deferred_errors, tables};
+use crate::out_dir::folder::{self, Contents};
+use crate::out_dir::{charts, deferred_errors, tables, target};
 use crate::study::answer::Answer;
 use crate::study::metric_names;
 use crate::terminal;
@@ -136,6 +137,9 @@ impl CompareArgs {
 /// Runs `squall compare`.
 pub fn compare(args: &CompareArgs) -> Result<ExitCode, CliError> {
     let plan = plan(args)?;
+    let folder = folder::open(args.out.as_deref(), Contents::of_study("compare.json", args.shard.is_some()))?;
+    folder::check_slides(args.out.as_deref(), args.slides)?;
+    let (junit, markdown) = files_of(args)?;
     if let Some(code) =
         determinism_guard::check_sample(plan.candidates.iter().map(|item| &item.loaded), plan.seeds.start)
     {
@@ -152,16 +156,15 @@ pub fn compare(args: &CompareArgs) -> Result<ExitCode, CliError> {
         labels.join(" | ")
     );
     let stopping = on_ctrl_c()?;
-    let folder = campaign::folder_or_defer(args.out.as_deref(), args.shard)?;
     let meter = ProgressMeter::new("runs");
-    let mine = |hash: &str| plan.candidates.iter().any(|item| item.loaded.hash == hash);
-    let mut campaign =
-        campaign::open((folder.as_ref(), args.shard), WORLDS, (args.jobs, &meter, stopping), mine)?;
+    // The scenarios of bad days are not known in advance.
+    let mine = |hash: &str| args.bad_days || plan.candidates.iter().any(|item| item.loaded.hash == hash);
+    let mut campaign = campaign::open(folder.as_ref(), WORLDS, (args.jobs, &meter, stopping), mine)?;
     let manifest = Manifest::of_comparison(&args.scenarios, &args.set, &args.vary, &plan);
     let review = meter.follow(|| {
         let (found, runs) = plan.run(&mut campaign);
         let usual = Judged::plain(plan.clone(), manifest.name_comparison(&plan, found), runs);
-        review(args, usual, &mut Campaign::new(args.jobs, &meter, stopping))
+        review(args, usual, &mut campaign)
     });
     let Some(review) = review.as_ref().ok().filter(|_| plan.part == SeedShard::WHOLE) else {
         campaign.close()?;
@@ -172,14 +175,23 @@ pub fn compare(args: &CompareArgs) -> Result<ExitCode, CliError> {
     let findings = Findings::of(review);
     let written =
         campaign::finish(&mut campaign, folder.as_ref(), |item| write_result(item, &findings, args.slides));
-    if let Some(path) = &args.junit {
-        deferred_errors::defer(junit::write(path, review));
+    if let Some(file) = &junit {
+        deferred_errors::defer(junit::write(file, review));
     }
-    if let Some(path) = &args.markdown {
-        deferred_errors::defer(write_atomic(path, markdown::page(&findings, &args.change).as_bytes()));
+    if let Some(file) = &markdown {
+        deferred_errors::defer(target::write(file, &markdown::page(&findings, &args.change)));
     }
     print(&findings, written, Detail::of(args.json, args.all))?;
     Ok(exit_code(review))
+}
+
+/// Checks the files of `--junit` and `--markdown`.
+fn files_of(args: &CompareArgs) -> Result<(Option<Target>, Option<Target>), CliError> {
+    let junit = target::check(args.junit.as_deref(), Kind::Junit)?;
+    if args.junit == args.markdown && junit.as_ref().is_some_and(|file| !file.is_appended()) {
+        return Err(cli_error("--junit and --markdown name the same file; give each its own"));
+    }
+    Ok((junit, target::check(args.markdown.as_deref(), Kind::Markdown)?))
 }
 
 /// Runs a comparison without output.
@@ -202,7 +214,7 @@ pub fn answer(args: &CompareArgs, stop: &AtomicBool) -> Result<Answer, CliError>
     })
 }
 
-/// Evaluates the gates, and tries the ranges and the bad days. `campaign` does not store those runs.
+/// Evaluates the gates, and tries the ranges and the bad days.
 fn review(args: &CompareArgs, mut usual: Judged, campaign: &mut Campaign<'_>) -> Result<Review, CliError> {
     usual.found.command.extend(args.change.iter().map(|line| format!(" --change {}", quoted(line))));
     if args.markdown.is_some() {

@@ -16,6 +16,7 @@ use crate::cli::arguments::{self, Detail, ScenarioArgs};
 use crate::cli::error::CliError;
 use crate::cli::signals::{self, on_ctrl_c};
 use crate::cli::{campaign, determinism_guard, notes};
+use crate::out_dir::folder::{self, Contents};
 use crate::out_dir::{charts, tables};
 use crate::terminal;
 use crate::terminal::progress::ProgressMeter;
@@ -54,6 +55,7 @@ pub fn explore(args: &ExploreArgs) -> Result<ExitCode, CliError> {
     if loaded.scenario.model.external().is_none() {
         notes::beside_caveats(&loaded, args.json);
     }
+    let folder = folder::open(args.out.as_deref(), Contents::of_study("explore.json", args.shard.is_some()))?;
     let range = args.seeds.from..args.seeds.until;
     say!("squall: {} with seeds {} to {}", loaded.name, range.start, range.end - 1);
     if let Some(code) = determinism_guard::check_sample([&loaded], range.start) {
@@ -62,11 +64,9 @@ pub fn explore(args: &ExploreArgs) -> Result<ExitCode, CliError> {
     let part = args.shard.unwrap_or(SeedShard::WHOLE);
     let seeds = Seeds::of(part, range.start, range.clone());
     let stopping = on_ctrl_c()?;
-    let folder = campaign::folder_or_defer(args.out.as_deref(), args.shard)?;
     let meter = ProgressMeter::new("runs");
     let runner = (args.jobs, &meter, stopping);
-    let mut campaign =
-        campaign::open((folder.as_ref(), args.shard), RUNS, runner, |hash| hash == loaded.hash)?;
+    let mut campaign = campaign::open(folder.as_ref(), RUNS, runner, |hash| hash == loaded.hash)?;
     let mut result = meter.follow(|| explore_with_caveats(&loaded, &seeds, &mut campaign));
     if let Some(code) = determinism_guard::confirm_exploration(&loaded, &result.found) {
         return Ok(code);

@@ -2,28 +2,24 @@
 //! overwriting the files of other hunts.
 
 use std::collections::BTreeSet;
-use std::fs::OpenOptions;
-use std::io::ErrorKind;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use scenarios::__private::{Bug, panics};
 
-use crate::cli::error::{CliError, file_error};
-use crate::out_dir::atomic_write;
+use crate::cli::error::CliError;
 
 /// A hunt's `--out` folder and the capsule file of each failure.
 pub struct HuntOutput<'a> {
     pub dir: &'a Path,
-    files: Vec<PathBuf>,
+    files: Vec<String>,
     /// The files that this hunt created. It changes no others, even if one holds a run that it has found too.
-    created: BTreeSet<PathBuf>,
+    created: BTreeSet<String>,
 }
 
 impl<'a> HuntOutput<'a> {
-    /// Creates the folder if needed.
-    pub fn open(dir: &'a Path) -> Result<HuntOutput<'a>, CliError> {
-        atomic_write::make_dir(dir)?;
-        Ok(HuntOutput { dir, files: Vec::new(), created: BTreeSet::new() })
+    /// The caller holds the folder's lock.
+    pub fn new(dir: &'a Path) -> HuntOutput<'a> {
+        HuntOutput { dir, files: Vec::new(), created: BTreeSet::new() }
     }
 
     /// Writes or updates the capsule of each failure found so far.
@@ -50,43 +46,30 @@ impl<'a> HuntOutput<'a> {
 
     /// Returns the paths of the capsule files.
     pub fn names(&self) -> Vec<String> {
-        self.files.iter().map(|path| path.display().to_string()).collect()
+        self.files.iter().map(|name| self.dir.join(name).display().to_string()).collect()
     }
 
-    /// Writes a capsule to `previous` (this failure's earlier file) or to a new file, and returns the path. If a file
-    /// with an identical capsule already exists, returns that file's path instead.
-    fn write(&mut self, previous: Option<PathBuf>, name: &str, text: &str) -> Result<PathBuf, CliError> {
-        let holds = |path: &PathBuf| std::fs::read(path).is_ok_and(|found| found == text.as_bytes());
+    /// Writes a capsule to `previous` (this failure's earlier file) or to a new file, and returns its name. If a file
+    /// with an identical capsule already exists, returns that file's name instead.
+    fn write(&mut self, previous: Option<String>, name: &str, text: &str) -> Result<String, CliError> {
         let dir = self.dir;
-        let file = |number: usize| match number {
-            1 => dir.join(format!("{name}.capsule")),
-            _ => dir.join(format!("{name}-{number}.capsule")),
+        let holds = |file: &String| std::fs::read(dir.join(file)).is_ok_and(|found| found == text.as_bytes());
+        let exists = |file: &String| dir.join(file).symlink_metadata().is_ok();
+        let files = || {
+            [format!("{name}.capsule")]
+                .into_iter()
+                .chain((2..).map(|number| format!("{name}-{number}.capsule")))
         };
-        if let Some(known) = (1..).map(file).take_while(|path| path.exists()).find(holds) {
+        if let Some(known) = files().take_while(exists).find(holds) {
             if let Some(previous) = previous.filter(|previous| *previous != known) {
-                std::fs::remove_file(&previous).map_err(|error| file_error(&previous, error))?;
+                output::folder::remove(dir, &previous)?;
                 self.created.remove(&previous);
             }
             return Ok(known);
         }
-        let path = match previous {
-            Some(previous) => previous,
-            None => create_unique((1..).map(file))?,
-        };
-        self.created.insert(path.clone());
-        atomic_write::write_atomic(&path, text.as_bytes())?;
-        Ok(path)
-    }
-}
-
-/// Creates the first of `paths` that does not exist yet, and returns it.
-fn create_unique(mut paths: impl Iterator<Item = PathBuf>) -> Result<PathBuf, CliError> {
-    loop {
-        let path = paths.next().unwrap_or_default();
-        match OpenOptions::new().write(true).create_new(true).open(&path) {
-            Ok(_) => return Ok(path),
-            Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
-            Err(error) => return Err(file_error(&path, error)),
-        }
+        let file = previous.or_else(|| files().find(|file| !exists(file))).expect("a number is free");
+        output::folder::write(dir, &file, text)?;
+        self.created.insert(file.clone());
+        Ok(file)
     }
 }

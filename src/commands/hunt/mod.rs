@@ -14,17 +14,18 @@ use clap::{Args, ValueEnum, ValueHint};
 use scenarios::__private::exhaustive::Search;
 use scenarios::__private::replay::command;
 use scenarios::__private::{
-    Bug, Expect, Failing, HUNTS, Hunt, HuntOptions, Log, MANIFEST, Manifest, RUN_MANIFEST, Regressions,
-    Review, RunManifest, SeedShard, Strategy, ValidScenario, exhaustive, hunt_with, seeds_of,
+    Bug, Expect, Failing, Folder, HUNTS, Hunt, HuntOptions, Log, MANIFEST, Manifest, Regressions, Review,
+    RunManifest, SeedShard, Strategy, ValidScenario, exhaustive, hunt_with, seeds_of,
 };
 use sim_core::__private::counted;
 use sim_core::{Fingerprint, SimDuration};
 
 use crate::cli::arguments::{Detail, ScenarioArgs};
+use crate::cli::determinism_guard;
 use crate::cli::error::{CliError, cli_error, file_error};
 use crate::cli::signals::{self, on_ctrl_c};
-use crate::cli::{campaign, determinism_guard};
 use crate::findings::recheck_warning;
+use crate::out_dir::folder::{self, Contents};
 use crate::out_dir::{deferred_errors, tables};
 use crate::terminal;
 use budget::Budget;
@@ -136,11 +137,15 @@ impl ValueEnum for StrategyArg {
 pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
     let loaded = scenarios::__private::load(&args.scenario.scenario, &args.scenario.set)?;
     let seed = args.seed.or(loaded.seed).unwrap_or(1);
+    let folder = folder::open(
+        args.out.as_deref(),
+        if args.shard.is_some() { Contents::Shard } else { Contents::Hunt },
+    )?;
     if let Some(code) = determinism_guard::check_sample([&loaded], seed) {
         return Ok(code);
     }
-    if let (Some(part), Some(dir)) = (args.shard, &args.out) {
-        return shard(args, seed, part, dir, &loaded);
+    if let (Some(part), Some(folder)) = (args.shard, &folder) {
+        return shard(args, seed, part, folder, &loaded);
     }
     say!("squall: {} from seed {}", loaded.name, seed);
     let (stop, waiting) = (on_ctrl_c()?, signals::waiting());
@@ -238,7 +243,7 @@ struct Findings<'a> {
 
 impl<'a> Findings<'a> {
     fn open(out: Option<&'a Path>) -> Findings<'a> {
-        let folder = out.and_then(|dir| deferred_errors::defer_and_warn(HuntOutput::open(dir)));
+        let folder = out.map(HuntOutput::new);
         Findings { folder, confirmed: Vec::new(), nondeterminism: None }
     }
 
@@ -304,20 +309,18 @@ fn shard(
     args: &HuntArgs,
     seed: u64,
     part: SeedShard,
-    dir: &Path,
+    folder: &Folder,
     loaded: &ValidScenario,
 ) -> Result<ExitCode, CliError> {
     let whole = seed..seed.saturating_add(args.runs());
     let seeds = seeds_of(part, &whole);
     say!("squall: {} from seed {}", loaded.name, seeds.start);
     let stop = on_ctrl_c()?;
-    let Some(folder) = campaign::folder_or_defer(Some(dir), args.shard)? else {
-        return Ok(ExitCode::SUCCESS);
-    };
-    let log = Log::open(&folder, HUNTS)?;
-    let mut recipe = RunManifest::read(&folder)?;
+    let (dir, log) = (folder.path(), Log::open(folder, HUNTS)?);
+    log.staleness().inspect(|reason| say!("squall: the hunt in {} must run again: {reason}", dir.display()));
+    let mut recipe = RunManifest::read(folder)?;
     recipe.insert(loaded);
-    folder.write(RUN_MANIFEST, recipe.to_text().as_bytes())?;
+    recipe.write(folder)?;
     let options = args.options(seeds.start);
     if let Some(stored) = log.found().get::<Hunt>(&loaded.hash, seeds.start) {
         if let Some(flags) = stored.options().difference(&options) {

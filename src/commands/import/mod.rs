@@ -11,13 +11,14 @@ use std::process::ExitCode;
 
 use clap::{Args, ValueHint};
 use import::{Basis, Imported};
+use output::{Kind, Reason, Target};
 use scenarios::__private::{Notation, ValidScenario, convert, file_argument, quoted};
 use scenarios::program;
 use serde_json::json;
 use sim_core::__private::{counted, duration, short, whole};
 
 use crate::cli::error::{CliError, cli_error, file_error};
-use crate::out_dir::atomic_write::write_atomic;
+use crate::out_dir::target;
 use crate::terminal::table::{Column, Table};
 use crate::terminal::{self, phrases};
 use reading::SamplingArgs;
@@ -48,14 +49,14 @@ pub struct ImportArgs {
 
 /// Runs `squall import`.
 pub fn import(args: &ImportArgs) -> Result<ExitCode, CliError> {
-    if let Some(path) = args.out.as_deref().filter(|path| path.is_file()) {
-        let is_input = |input: &PathBuf| input.canonicalize().ok() == path.canonicalize().ok();
-        if args.inputs.iter().any(is_input) {
-            return Err(file_error(path, "this file is an input; choose another name"));
-        } else if !args.force {
-            return Err(file_error(path, "this file exists; choose another name, or add --force"));
+    args.inputs.iter().for_each(|path| files::note_input(path));
+    let check = |path| match Target::check(path, if args.force { Kind::Forced } else { Kind::New }) {
+        Err(error) if matches!(error.reason, Reason::Exists) => {
+            Err(file_error(path, format!("{}, or add --force", error.reason)))
         }
-    }
+        result => Ok(result?),
+    };
+    let file = args.out.as_deref().map(check).transpose()?;
     let input = reading::read(&args.inputs)?;
     let imported = import::import(input, args.sampling.share())?;
     let text = match args.out.as_deref().and_then(Path::extension).and_then(|ending| ending.to_str()) {
@@ -64,7 +65,7 @@ pub fn import(args: &ImportArgs) -> Result<ExitCode, CliError> {
         _ => imported.text.clone(),
     };
     let name = args.out.as_deref().map_or("imported.yaml".into(), |path| path.display().to_string());
-    args.out.iter().try_for_each(|path| write_atomic(path, text.as_bytes()))?;
+    file.iter().try_for_each(|file| target::write(file, &text))?;
     if args.json {
         terminal::print_json(&json!({
             "file": args.out,

@@ -12,8 +12,8 @@ use super::reading::{self, SamplingArgs};
 use super::simulation::simulate;
 use super::verdict::Validation;
 use crate::cli::arguments::ScenarioArgs;
-use crate::cli::campaign;
 use crate::cli::error::{CliError, cli_error};
+use crate::out_dir::folder::{self, Contents};
 use crate::out_dir::{charts, deferred_errors};
 use crate::terminal;
 
@@ -96,7 +96,7 @@ pub fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     let choice = HistogramChoice { metric: args.metric.as_deref(), service, services: &services };
     let input = reading::read(&args.against)?;
     let observation = Observation::of(input, args.sampling.share(), &choice)?;
-    let folder = campaign::folder_or_defer(args.out.as_deref(), None)?;
+    let folder = folder::open(args.out.as_deref(), Contents::Study("validate.json"))?;
     crate::cli::notes::short_names([&loaded]);
     let recorded = observation.load.as_ref().filter(|_| !args.keep_load);
     let is_replaced = |line: &&String| {

@@ -7,7 +7,7 @@ use std::sync::atomic::AtomicBool;
 use clap::{Args, ValueHint};
 use scenarios::__private::compare::unknown_json;
 use scenarios::__private::{
-    Capacity, CapacityPlan, DayCapacity, Folder, Requirement, ValidScenario, with_jobs,
+    Capacity, CapacityPlan, DayCapacity, Folder, Log, Requirement, ValidScenario, with_jobs,
 };
 use serde_json::{Value, json};
 
@@ -18,12 +18,16 @@ use crate::cli::arguments::{ScenarioArgs, Seeds, seeds};
 use crate::cli::error::{CliError, cli_error};
 use crate::cli::signals::on_ctrl_c;
 use crate::cli::{campaign, determinism_guard};
+use crate::out_dir::folder::{self, Contents};
 use crate::out_dir::{charts, deferred_errors};
 use crate::study::answer::Answer;
 use crate::terminal;
 use crate::terminal::progress::ProgressMeter;
 
 const SEEDS_MAX: u64 = 1_000;
+
+/// File name of the log of finished trials.
+const LOG: &str = "capacity.jsonl";
 
 /// Options of `capacity`.
 #[derive(Debug, Args)]
@@ -44,7 +48,7 @@ pub struct CapacityArgs {
     /// Number of parallel runs [default: number of processors]
     #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
     pub jobs: usize,
-    /// Write report.html, the charts capacity.svg and load.svg, and capacity.json to DIR
+    /// Write report.html, the charts capacity.svg and load.svg, and capacity.json to DIR; an interrupted study resumes from there
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub out: Option<PathBuf>,
     /// Print one JSON document
@@ -55,14 +59,17 @@ pub struct CapacityArgs {
 /// Runs `squall capacity`. Exits with 1 if no load meets the objective, even without a failure.
 pub fn capacity(args: &CapacityArgs) -> Result<ExitCode, CliError> {
     let loaded = load(args)?;
+    let folder = folder::open(args.out.as_deref(), Contents::Study("capacity.json"))?;
+    let log = folder.as_ref().map(|folder| Log::open(folder, LOG)).transpose()?;
+    log.iter().zip(&folder).for_each(|(log, folder)| campaign::announce_stored(log, folder, &|_| true));
     if let Some(code) = determinism_guard::check_sample([&loaded], args.seeds.from) {
         return Ok(code);
     }
     let (stop, meter) = (on_ctrl_c()?, ProgressMeter::new("searches"));
-    let folder = campaign::folder_or_defer(args.out.as_deref(), None)?;
     let on_row = &|day: &DayCapacity| meter.announce(&format!("{}: {}", day.name, amount(day)));
-    let plan = CapacityPlan { progress: &meter, on_row, ..plan(args, &loaded, stop) };
+    let plan = CapacityPlan { progress: &meter, on_row, log: log.as_ref(), ..plan(args, &loaded, stop) };
     let found = meter.follow(|| with_jobs(args.jobs, || plan.run()))?;
+    deferred_errors::defer(log.iter().try_for_each(Log::close));
     let Some(healthy) = found.days.first() else {
         say!("squall: stopped before the first result");
         return Ok(ExitCode::FAILURE);
@@ -111,6 +118,7 @@ fn plan<'a>(args: &'a CapacityArgs, loaded: &'a ValidScenario, stop: &'a AtomicB
         progress: &(),
         on_row: &|_| {},
         stop,
+        log: None,
     }
 }
 

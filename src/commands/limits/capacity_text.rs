@@ -239,6 +239,7 @@ mod tests {
         let stop = &AtomicBool::new(false);
         let on_row = &|day: &DayCapacity| stop.store(day.kind != "healthy", Ordering::Relaxed);
         let plan = CapacityPlan {
+            log: None,
             loaded: &loaded,
             bounds: &[],
             seeds: 1..2,

@@ -17,6 +17,7 @@ use crate::cli::arguments::{ScenarioArgs, Seeds, seeds};
 use crate::cli::error::CliError;
 use crate::cli::signals::{self, on_ctrl_c};
 use crate::cli::{campaign, determinism_guard};
+use crate::out_dir::folder::{self, Contents};
 use crate::out_dir::{charts, tables};
 use crate::study::failed_checks::FailedChecks;
 use crate::terminal;
@@ -97,12 +98,11 @@ pub fn metastable(args: &MetastableArgs) -> Result<ExitCode, CliError> {
         setup.recovered.text
     );
     let stopping = on_ctrl_c()?;
-    let folder = campaign::folder_or_defer(args.out.as_deref(), None)?;
+    let folder = folder::open(args.out.as_deref(), Contents::Study("metastable.json"))?;
     let meter = ProgressMeter::new("runs");
     // Treat every stored run as part of this campaign, because the scenarios that the search needs are not known in
     // advance.
-    let mut campaign =
-        campaign::open((folder.as_ref(), None), WORLDS, (args.jobs, &meter, stopping), |_| true)?;
+    let mut campaign = campaign::open(folder.as_ref(), WORLDS, (args.jobs, &meter, stopping), |_| true)?;
     let mut search = Search::new(&setup, &mut campaign);
     let found = meter.follow(|| search.run());
     let panicked = campaign::report_panics(search.panicked_runs());

@@ -6,18 +6,17 @@ use std::process::ExitCode;
 use scenarios::__private::{FileKind, Notation, file_argument, rewrite, visible};
 use scenarios::program;
 
-use super::{make_room, write_schema};
+use super::{new_file, write_schema};
 use crate::cli::error::{CliError, file_error};
-use crate::out_dir::atomic_write;
 use crate::terminal::{self, phrases};
 
 pub fn from_compose(compose: &Path, path: &Path, notation: Notation) -> Result<ExitCode, CliError> {
     let current = std::env::current_dir().map_err(|error| file_error(Path::new("."), error))?;
     let translation = import::compose::translate(compose, &current)?;
-    make_room(path)?;
+    let file = new_file(path)?;
     let schema = if notation == Notation::Ron { None } else { Some(write_schema(path, FileKind::Scenario)?) };
     let text = rewrite(&translation.text, "compose.yaml", FileKind::Scenario, notation, schema.as_deref())?;
-    atomic_write::write_atomic(path, text.as_bytes())?;
+    file.write(&text)?;
     let mut report = format!("{} has the services of {}.\n", path.display(), compose.display());
     for (heading, sentences) in translation.remarks.sections() {
         report += &format!("\n{heading}:\n");

@@ -11,12 +11,12 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{Args, ValueEnum as _, ValueHint};
+use output::{Kind, Target};
 use scenarios::__private::{FileKind, Notation, convert, file_argument, library, load, source_text};
 use scenarios::program;
 
-use crate::cli::error::{CliError, cli_error};
+use crate::cli::error::CliError;
 use crate::commands::show::Format;
-use crate::out_dir::atomic_write;
 use crate::terminal;
 use new_crate::new_crate;
 
@@ -86,7 +86,7 @@ pub fn new(args: &NewArgs) -> Result<ExitCode, CliError> {
     // The copy is RON by now, whatever the ending of its source.
     let origin = format!("{}.ron", args.from);
     let kind = FileKind::of(text, &origin);
-    make_room(&path)?;
+    let file = new_file(&path)?;
     let text = if args.from == STARTER { discarding_late_replies(text) } else { text.to_string() };
     let text = match notation {
         None | Some(Notation::Ron) => text,
@@ -95,7 +95,7 @@ pub fn new(args: &NewArgs) -> Result<ExitCode, CliError> {
             convert(&text, &origin, notation, Some(&schema))?
         }
     };
-    atomic_write::write_atomic(&path, text.as_bytes())?;
+    file.write(&text)?;
     let command = match kind {
         FileKind::Scenario => "run",
         FileKind::Comparison => "compare",
@@ -113,28 +113,17 @@ pub fn new(args: &NewArgs) -> Result<ExitCode, CliError> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Creates the folder of a new file, unless the file exists.
-fn make_room(path: &Path) -> Result<(), CliError> {
-    if path.exists() {
-        return Err(cli_error(format!("{}: this file exists; choose another name", path.display())));
-    }
-    if let Some(dir) = path.parent().filter(|dir| !dir.as_os_str().is_empty()) {
-        atomic_write::make_dir(dir)?;
-    }
-    Ok(())
+/// Checks the path of a new file, and creates its folder.
+fn new_file(path: &Path) -> Result<Target, CliError> {
+    path.parent().filter(|dir| !dir.as_os_str().is_empty()).map_or(Ok(()), output::folder::create)?;
+    Ok(Target::check(path, Kind::New)?)
 }
 
 /// Writes the schema of `kind` beside the file at `path`, and returns its relative path. Renews a schema that an earlier
 /// `new` wrote, and keeps any other file.
 fn write_schema(path: &Path, kind: FileKind) -> Result<String, CliError> {
     let (name, schema) = (format!("squall-{}.schema.json", kind.name()), kind.json_schema());
-    let path = path.with_file_name(&name);
-    let known =
-        files::read(&path).ok().and_then(|text| serde_json::from_str::<serde_json::Value>(&text).ok());
-    if path.exists() && known.is_none_or(|known| known["title"] != schema["title"]) {
-        return Err(cli_error(format!("{}: this is not Squall's schema; move it away", path.display())));
-    }
-    atomic_write::write_atomic(&path, format!("{schema:#}\n").as_bytes())?;
+    Target::check(&path.with_file_name(&name), Kind::Schema)?.write(&format!("{schema:#}\n"))?;
     Ok(format!("./{name}"))
 }
 

@@ -9,7 +9,6 @@ use scenarios::__private::quoted;
 
 use super::starters::Starter;
 use crate::cli::error::{CliError, cli_error};
-use crate::out_dir::atomic_write;
 use crate::terminal;
 
 /// Creates the crate in `folder`, which must be empty or not exist yet.
@@ -26,11 +25,7 @@ pub fn new_crate(folder: &Path, starter: &Starter) -> Result<ExitCode, CliError>
         )));
     }
     require_empty(folder)?;
-    let write = |path: &str, text: &str| {
-        let path = folder.join(path);
-        path.parent().map_or(Ok(()), atomic_write::make_dir)?;
-        atomic_write::write_atomic(&path, text.as_bytes())
-    };
+    let write = |path: &str, text: &str| Ok::<_, CliError>(super::new_file(&folder.join(path))?.write(text)?);
     let (example, model) = starter.model;
     for (path, text) in starter.files {
         write(path, &text.replace(&format!("{example}::{model}"), &format!("{library}::{model}")))?;

@@ -11,7 +11,6 @@ use scenarios::programs::__private::{GOSSIP_GLOMERS, LAB_STARTERS, RAFT_LAB, STA
 use super::new_crate::require_empty;
 use crate::cli::arguments::one_of;
 use crate::cli::error::CliError;
-use crate::out_dir::atomic_write;
 use crate::terminal;
 
 pub fn language() -> impl TypedValueParser<Value = Starter> {
@@ -26,10 +25,9 @@ fn write(folder: &Path, files: &[(&str, &str)]) -> Result<(), CliError> {
     require_empty(folder)?;
     for (name, text) in files {
         let path = folder.join(name);
-        path.parent().map_or(Ok(()), atomic_write::make_dir)?;
         // The book includes parts of the files by such comments.
         let text: String = text.split_inclusive('\n').filter(|line| !line.contains("# ANCHOR")).collect();
-        atomic_write::write_atomic(&path, format!("{}\n", text.trim_end()).as_bytes())?;
+        super::new_file(&path)?.write(&format!("{}\n", text.trim_end()))?;
         #[cfg(unix)]
         if text.starts_with("#!") {
             let executable = std::os::unix::fs::PermissionsExt::from_mode(0o755);

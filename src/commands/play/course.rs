@@ -10,8 +10,8 @@ use serde_json::json;
 use sim_core::__private::NODES_MAX;
 
 use super::server::{Files, HOME};
-use crate::cli::error::{CliError, cli_error, file_error};
-use crate::out_dir::atomic_write::{make_dir, write_atomic};
+use crate::cli::error::{CliError, cli_error};
+use crate::out_dir::folder::{self, Contents};
 
 /// The scenario of the home page.
 pub(super) const SCENARIO: &str = "lesson/raft-sandbox";
@@ -104,16 +104,8 @@ fn entry(name: &'static str) -> Scenario {
 /// Writes the course to `dir`, and returns the path of its home page. Other files in `dir` stay.
 pub(super) fn write_site(dir: &Path) -> Result<PathBuf, CliError> {
     let mut files = files(EngineLocation::Script(ENGINE));
-    if !dir.join(MARKER).exists()
-        && let Some(taken) = files
-            .keys()
-            .map(String::as_str)
-            .chain([ENGINE])
-            .map(|path| dir.join(path))
-            .find(|path| path.exists())
-    {
-        return Err(file_error(&taken, "--site would overwrite this file; choose another folder"));
-    }
+    let names = Vec::from_iter(files.keys().map(String::as_str).chain([ENGINE, MARKER]));
+    output::folder::check_names(dir, &names, dir.join(MARKER).exists())?;
     let Some(engine) = engine_script(scenarios::build()) else {
         return Err(cli_error(
             "--site requires the page's engine, which this build lacks. To include it, run `cargo xtask engine` in \
@@ -121,15 +113,14 @@ pub(super) fn write_site(dir: &Path) -> Result<PathBuf, CliError> {
         ));
     };
     files.insert(ENGINE.into(), engine);
-    make_dir(dir)?;
-    write_atomic(
-        &dir.join(MARKER),
-        b"`squall play --site` wrote this folder, and may overwrite its files.\n",
+    let _folder = folder::open(Some(dir), Contents::Other)?;
+    output::folder::write(
+        dir,
+        MARKER,
+        "`squall play --site` wrote this folder, and may overwrite its files.\n",
     )?;
-    for (path, text) in &files {
-        let path = dir.join(path);
-        make_dir(path.parent().unwrap_or(dir))?;
-        write_atomic(&path, text.as_bytes())?;
+    for (name, text) in &files {
+        output::folder::write(dir, name, text)?;
     }
     Ok(dir.join(HOME))
 }

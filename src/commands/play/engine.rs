@@ -69,7 +69,7 @@ impl Engine {
         let mut command = Command::new(&self.program);
         command.args(["play", &format!("--{FLAG}")]);
         #[cfg(feature = "programs")]
-        command.args(crate::cli::consent::for_page());
+        crate::cli::consent::give_to_page(&mut command);
         let mut child =
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
         let id = child.id();

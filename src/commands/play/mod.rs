@@ -15,13 +15,13 @@ use anyhow::Context as _;
 use clap::{Args, ValueHint};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use reports::__private::{EngineLocation, PAGE, engine_script};
-use scenarios::__private::{Folder, Link, ValidScenario, recording};
+use scenarios::__private::{Link, ValidScenario, recording};
 use sim_core::{SimDuration, Time};
 
 use crate::cli::arguments::ScenarioArgs;
-use crate::cli::campaign;
 use crate::cli::error::CliError;
-use crate::out_dir::{self, Observations, deferred_errors};
+use crate::out_dir::folder::{self, Contents};
+use crate::out_dir::{self, Observations, deferred_errors, sharing};
 use crate::terminal;
 use crate::terminal::summary::{SummaryOptions, summary};
 
@@ -90,7 +90,9 @@ pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
         if let Some(file) = &args.engine_script
             && let Some(script) = engine_script(scenarios::build())
         {
-            out_dir::atomic_write::write_atomic(&dir.join(file), script.as_bytes())?;
+            let path = dir.join(file);
+            let name = path.file_name().unwrap_or_default().to_string_lossy();
+            output::folder::write(path.parent().unwrap_or(&dir), &name, script)?;
         }
         if !serves {
             if is_course {
@@ -177,23 +179,19 @@ fn write_page(
     dir: &Path,
 ) -> Result<Option<PathBuf>, CliError> {
     // Hold the folder's lock while writing, so that no other process writes to it.
-    let folder = campaign::folder_or_defer(Some(dir), None)?;
+    let _folder = folder::open(Some(dir), Contents::Run(loaded, seed))?;
     let is_served = matches!(engine, EngineLocation::Server(_));
     let run = if is_served { Observations::for_page } else { Observations::for_files };
     let (outcome, _, observations) = run(loaded, seed, &Arc::default());
     let result = summary(loaded, &outcome, &SummaryOptions { compared: false, all_metrics: false });
     let around = args.at.map(|at| recording::start_before(&outcome.record, Time::ZERO + at));
     let from = args.from.map(|from| Time::ZERO + from).or(around);
-    let write = |folder: &Folder| {
-        deferred_errors::defer(out_dir::write_run_for(
-            engine,
-            loaded,
-            (outcome, observations),
-            from,
-            folder.path(),
-        ))
-    };
-    if folder.as_ref().and_then(write).is_none() {
+    let write = |run| out_dir::write_run_for(engine, loaded, run, from, dir);
+    // The user's own view of a run has its logs.
+    let is_shared = args.out.is_some() && !is_served;
+    let run = (outcome, observations);
+    if deferred_errors::defer(if is_shared { sharing::run(loaded, run, write) } else { write(run) }).is_none()
+    {
         terminal::print(&result)?;
         return Ok(None);
     }

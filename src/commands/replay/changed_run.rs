@@ -9,7 +9,6 @@ use crate::cli::determinism_guard;
 use crate::cli::error::CliError;
 use crate::findings::recheck_warning;
 use crate::out_dir;
-use crate::out_dir::atomic_write::write_atomic;
 
 pub(super) fn applies(capsule: &Capsule, outcome: &Outcome) -> bool {
     let scenario = &capsule.loaded.scenario;
@@ -60,7 +59,7 @@ fn passes_nearby(capsule: &Capsule, outcome: &Outcome) -> Result<bool, CliError>
     }
     if let Recheck::FailsNearby(found, _) = &state {
         let path = format!("nearby-{}-{}.capsule", &found.loaded.hash[..8], found.seed);
-        write_atomic(Path::new(&path), found.to_text().as_bytes())?;
+        let path = output::write_numbered(Path::new(&path), &found.to_text())?.display().to_string();
         say!("squall: {}", found.loaded.scenario.about);
         say!("squall: replay it with: {}", command("replay", &path, &[], None));
     }

@@ -22,7 +22,7 @@ use crate::cli::arguments::LimitArgs;
 use crate::cli::error::{CliError, cli_error, file_error};
 use crate::cli::signals::on_ctrl_c;
 use crate::out_dir;
-use crate::out_dir::overwrite_guard::RECORD;
+use crate::out_dir::RECORD;
 use crate::terminal::progress::ProgressMeter;
 use crate::terminal::{self, dev_build, stdout_error};
 

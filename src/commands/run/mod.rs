@@ -10,6 +10,7 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use clap::{Args, ValueHint};
+use output::{Kind, Target};
 use reports::__private::PAGE;
 use scenarios::__private::objectives::Objective;
 use scenarios::__private::{
@@ -21,8 +22,9 @@ use sim_core::SimDuration;
 use crate::cli::arguments::ScenarioArgs;
 use crate::cli::error::CliError;
 use crate::cli::signals::{self, Waiting, on_ctrl_c_with};
-use crate::cli::{campaign, determinism_guard, notes};
-use crate::out_dir::{self, Observations, atomic_write, deferred_errors};
+use crate::cli::{determinism_guard, notes};
+use crate::out_dir::folder::{self, Contents};
+use crate::out_dir::{self, Observations, deferred_errors, target};
 use crate::terminal;
 use crate::terminal::run_progress::{self, StopConditions};
 use crate::terminal::summary::{SummaryOptions, summary};
@@ -81,17 +83,18 @@ pub fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     notes::beside_caveats(&loaded, args.json);
     let seed = args.seed.unwrap_or_else(|| loaded.seed());
     say!("squall: {} with seed {seed}", loaded.name);
+    let folder = folder::open(args.out.as_deref(), Contents::Run(&loaded, seed))?;
+    folder::check_slides(args.out.as_deref(), args.slides)?;
+    let trace = target::check(args.trace.as_deref(), Kind::Trace)?;
     if args.check_determinism
         && let Some(code) = determinism_guard::report(determinism::verify(&loaded, seed))
     {
         return Ok(code);
     }
-    // Hold the folder's lock until the command ends, so that no other process writes to it.
-    let folder = campaign::folder_or_defer(args.out.as_deref(), None)?;
     let out = folder.as_ref().map(Folder::path);
     #[expect(clippy::disallowed_methods, reason = "wall-clock figures go to standard error only")]
     let started = Instant::now();
-    let (outcome, part, observations) = simulate(args, &loaded, seed, out.is_some())?;
+    let (outcome, part, observations) = simulate(args, &loaded, seed, trace.as_ref())?;
     let wall = started.elapsed().as_secs_f64();
     let simulated = outcome.record.ended.as_secs_f64();
     let pace = simulated / wall.max(1e-9);
@@ -144,13 +147,13 @@ fn simulate(
     args: &RunArgs,
     loaded: &ValidScenario,
     seed: u64,
-    has_files: bool,
+    trace: Option<&Target>,
 ) -> Result<(Outcome, Option<PartialRun>, Observations), CliError> {
-    if let Some(outcome) = args.trace.as_deref().and_then(|path| traced(loaded, seed, path)) {
+    if let Some(outcome) = trace.and_then(|file| traced(loaded, seed, file)) {
         return Ok((outcome, None, Observations::default()));
     }
     Ok(run_progress::with_progress(loaded, stop_conditions(args)?, |pulse| {
-        if has_files {
+        if args.out.is_some() {
             return Observations::for_files(loaded, seed, pulse);
         }
         let (outcome, part) = run_for_summary(loaded, seed, pulse);
@@ -167,9 +170,9 @@ fn keep_capsule(loaded: &ValidScenario, outcome: &Outcome, dir: &Path) -> Result
 }
 
 /// Runs the scenario and writes its trace. Returns `None` if a failed write ended the run.
-fn traced(loaded: &ValidScenario, seed: u64, path: &Path) -> Option<Outcome> {
+fn traced(loaded: &ValidScenario, seed: u64, file: &Target) -> Option<Outcome> {
     let (options, mut outcome) = (ReplayOptions::whole(TraceFormat::JsonLines), None);
-    deferred_errors::defer(atomic_write::write_atomic_with(path, |out| {
+    deferred_errors::defer(file.write_with(|out| {
         outcome = Some(write_trace(loaded, seed, &options, out)?);
         Ok(())
     }));

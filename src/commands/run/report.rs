@@ -5,8 +5,8 @@ use std::process::ExitCode;
 
 use clap::{Args, ValueHint};
 
-use crate::cli::campaign;
 use crate::cli::error::CliError;
+use crate::out_dir::folder::{self, Contents};
 use crate::{out_dir, terminal};
 
 /// Options of `report`.
@@ -23,7 +23,8 @@ pub struct ReportArgs {
 /// Runs `squall report`.
 pub fn report(args: &ReportArgs) -> Result<ExitCode, CliError> {
     // Lock the directory only if it exists. If it is missing, reading the record reports that error.
-    let _folder = args.dir.is_dir().then(|| campaign::folder(Some(&args.dir))).transpose()?;
+    let _folder = args.dir.is_dir().then(|| folder::open(Some(&args.dir), Contents::Report)).transpose()?;
+    folder::check_slides(Some(&args.dir), args.slides)?;
     let mut written = out_dir::regenerate_report(&args.dir)?;
     if args.slides {
         written.extend(out_dir::write_slides(&args.dir)?);

@@ -8,6 +8,7 @@ use std::process::ExitCode;
 
 use checks::verdict::Verdict;
 use clap::{Args, ValueHint};
+use output::{Kind, Target};
 use scenarios::__private::{Capsule, LATENCIES, Shrunk, Size, file_argument, visible};
 use scenarios::program;
 use sim_core::__private::{counted, number};
@@ -16,7 +17,7 @@ use sim_core::SimDuration;
 use crate::cli::arguments::ScenarioArgs;
 use crate::cli::determinism_guard;
 use crate::cli::error::{CliError, cli_error};
-use crate::out_dir::{atomic_write, deferred_errors};
+use crate::out_dir::{deferred_errors, target};
 use crate::terminal;
 use crate::terminal::progress_format::now;
 use crate::terminal::table::Column::{Left, Right};
@@ -62,16 +63,15 @@ pub fn run(args: &ShrinkArgs) -> Result<ExitCode, CliError> {
         ));
     }
     let seed = args.seed.unwrap_or(loaded.seed());
-    let out =
-        args.out.as_deref().filter(|path| deferred_errors::defer_and_warn(check_writable(path)).is_some());
+    let out = target::check(args.out.as_deref(), Kind::Capsule)?;
     say!("squall: {} with seed {seed}", loaded.name);
     if let Some(code) = determinism_guard::check_sample([&loaded], seed) {
         return Ok(code);
     }
     let save = |shrunk: &Shrunk| {
         // A pipe or a device gets only the last write, which also reports any error.
-        let file = out.filter(|path| path.is_file() || !path.exists());
-        let _ = file.map(|path| atomic_write::write_atomic(path, shrunk.capsule.to_text().as_bytes()));
+        let file = out.as_ref().filter(|file| !file.is_appended());
+        let _ = file.map(|file| target::write(file, &shrunk.capsule.to_text()));
     };
     let (shrunk, is_interrupted) = match shrink_in_background(args, loaded, seed, started, &save)? {
         Ended::Shrunk { shrunk, is_interrupted } => (shrunk, is_interrupted),
@@ -88,7 +88,9 @@ pub fn run(args: &ShrinkArgs) -> Result<ExitCode, CliError> {
     say!("squall: {} runs in {:.1} s", shrunk.runs, started.elapsed().as_secs_f64());
     let text = shrunk.capsule.to_text();
     let out = out
-        .filter(|path| deferred_errors::defer(atomic_write::write_atomic(path, text.as_bytes())).is_some());
+        .as_ref()
+        .filter(|file| deferred_errors::defer(target::write(file, &text)).is_some())
+        .map(Target::path);
     if args.json {
         terminal::print_json(&document(&shrunk, &text))?;
     } else if args.test {
@@ -103,26 +105,6 @@ pub fn run(args: &ShrinkArgs) -> Result<ExitCode, CliError> {
         say!("squall: stopped early: this is the smallest run so far; shrink it to go on");
     }
     Ok(if shrunk.is_stopped && is_interrupted { ExitCode::FAILURE } else { ExitCode::SUCCESS })
-}
-
-/// Checks that a capsule can be written to `path`: its folder must exist, and an existing file must be empty or a
-/// capsule.
-fn check_writable(path: &Path) -> Result<(), CliError> {
-    let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
-    if folder.is_some_and(|folder| !folder.is_dir()) {
-        return Err(cli_error(format!("{}: there is no such folder", visible(&path.display().to_string()))));
-    }
-    if path.is_dir() {
-        let reason = "this is a folder; name a file in it";
-        return Err(cli_error(format!("{}: {reason}", visible(&path.display().to_string()))));
-    }
-    match std::fs::read(path) {
-        Ok(found) if !found.is_empty() && !Capsule::is_capsule(&String::from_utf8_lossy(&found)) => {
-            let reason = "this file is not a capsule; choose another name";
-            Err(cli_error(format!("{}: {reason}", visible(&path.display().to_string()))))
-        }
-        _ => Ok(()),
-    }
 }
 
 /// Returns the components of a run's size, with their labels.

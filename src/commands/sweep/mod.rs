@@ -23,6 +23,7 @@ use crate::cli::arguments::{Detail, ScenarioArgs, Seeds, seeds};
 use crate::cli::error::{CliError, cli_error};
 use crate::cli::signals::{self, on_ctrl_c, quietly};
 use crate::cli::{campaign, determinism_guard};
+use crate::out_dir::folder::{self, Contents};
 use crate::out_dir::{charts, tables};
 use crate::study::answer::Answer;
 use crate::study::metric_names;
@@ -136,6 +137,7 @@ impl SweepArgs {
 pub fn sweep(args: &SweepArgs) -> Result<ExitCode, CliError> {
     let mut plan = plan(args)?;
     let search = args.search(&plan)?;
+    let folder = folder::open(args.out.as_deref(), Contents::of_study("sweep.json", args.shard.is_some()))?;
     if let Some(code) =
         determinism_guard::check_sample(plan.candidates.iter().map(|item| &item.loaded), plan.seeds.start)
     {
@@ -150,12 +152,10 @@ pub fn sweep(args: &SweepArgs) -> Result<ExitCode, CliError> {
         plan.seeds.end - 1
     );
     let stopping = on_ctrl_c()?;
-    let folder = campaign::folder_or_defer(args.out.as_deref(), args.shard)?;
     let meter = ProgressMeter::new("runs");
     // The points of a search are not known in advance.
     let mine = |hash: &str| search.is_some() || plan.candidates.iter().any(|item| item.loaded.hash == hash);
-    let mut campaign =
-        campaign::open((folder.as_ref(), args.shard), WORLDS, (args.jobs, &meter, stopping), mine)?;
+    let mut campaign = campaign::open(folder.as_ref(), WORLDS, (args.jobs, &meter, stopping), mine)?;
     let (result, worlds, thresholds) = meter.follow(|| execute(&mut plan, search.as_ref(), &mut campaign))?;
     if let Some(folder) = folder.as_ref().filter(|_| plan.part != SeedShard::WHOLE) {
         campaign.close()?;

@@ -1,6 +1,8 @@
 //! The logs of a run's nodes: their files, and the lines that explain a failure.
 
 use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{BufWriter, Write as _};
 use std::path::Path;
 
 use checks::verdict::Verdict;
@@ -11,10 +13,8 @@ use serde::Serialize;
 use sim_core::{SimDuration, Time};
 
 use crate::cli::error::CliError;
-use crate::out_dir::atomic_write::{make_dir, write_atomic_with};
+use crate::out_dir::{NODE_LOGS, sharing};
 
-/// The folder of the logs, which has Maelstrom's name.
-pub const FOLDER: &str = "node-logs";
 /// An excerpt has at most this many lines and characters in each, from this span of time.
 const EXCERPT: (usize, usize, SimDuration) = (24, 300, SimDuration::ms(5));
 
@@ -105,19 +105,21 @@ impl Logs {
         })
     }
 
-    /// Writes a file for each of these nodes, with the simulated second before each line.
-    pub fn write(&self, nodes: impl ExactSizeIterator<Item = String>, dir: &Path) -> Result<(), CliError> {
-        make_dir(&dir.join(FOLDER))?;
-        // An earlier test may have had more nodes.
-        let _ = (nodes.len()..)
-            .try_for_each(|index| std::fs::remove_file(dir.join(FOLDER).join(format!("n{index}.log"))));
-        for node in nodes {
-            write_atomic_with(&dir.join(FOLDER).join(format!("{node}.log")), |out| {
-                let mut lines = self.lines.get(&node).into_iter().flatten();
-                lines.try_for_each(|(at, line)| writeln!(out, "{:10.6} {line}", at.as_secs_f64()))
-            })?;
-        }
-        Ok(())
+    /// Writes a file for each of these nodes, with the simulated second before each line. Returns the folder's path, or
+    /// the reason why there are no files.
+    pub fn write(&self, nodes: impl Iterator<Item = String>, dir: &Path) -> Result<String, CliError> {
+        let omission = sharing::omission();
+        output::folder::write_tree(dir, NODE_LOGS, |folder| {
+            for node in nodes.filter(|_| omission.is_none()) {
+                let mut out = BufWriter::new(File::create(folder.join(format!("{node}.log")))?);
+                for (at, line) in self.lines.get(&node).into_iter().flatten() {
+                    writeln!(out, "{:10.6} {line}", at.as_secs_f64())?;
+                }
+                out.flush()?;
+            }
+            Ok(())
+        })?;
+        Ok(omission.map_or_else(|| dir.join(NODE_LOGS).display().to_string(), String::from))
     }
 }
 

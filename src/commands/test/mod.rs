@@ -67,7 +67,10 @@ const EXAMPLE: &str = "Example:\n  squall test -w broadcast --bin ./node --node-
 
 /// Runs `squall test`.
 pub fn test(args: &TestArgs) -> Result<ExitCode, CliError> {
-    let bin = Consent::granted().bin.ok_or_else(|| cli_error("name the program to test with --bin FILE"))?;
+    let mut consent = Consent::granted();
+    let bin = consent.bin.clone().ok_or_else(|| cli_error("name the program to test with --bin FILE"))?;
+    consent.args.clone_from(&args.options.args);
+    consent.grant();
     if let Some(path) = &args.suite {
         return suite::grade(path, &bin, args);
     }

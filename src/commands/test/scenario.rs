@@ -114,7 +114,7 @@ pub fn postponed(mut scenario: Scenario, delay: SimDuration) -> Scenario {
 /// Returns why a program cannot start, if it cannot.
 pub fn check_program(bin: &str, args: &[String]) -> Result<(), String> {
     let mut program = Program::new(bin.into(), MaelstromWorkload::Echo);
-    (program.args, program.env) = (args.to_vec(), Consent::granted().env);
+    (program.args, program.pass_env) = (args.to_vec(), Consent::granted().env.into_keys().collect());
     program.check_settings(&ClusterSpec::new(1).machines()).map_err(|error| error.message)
 }
 
@@ -127,7 +127,7 @@ fn program(options: &TestOptions, bin: &str) -> Result<Program, String> {
     }
     let mut program = Program::new(bin.into(), options.workload);
     (program.args, program.topology) = (options.args.clone(), options.topology.unwrap_or_default());
-    program.env = Consent::granted().env;
+    program.pass_env = Consent::granted().env.into_keys().collect();
     program.key_count = options.key_count.unwrap_or(program.key_count);
     program.max_txn_length = options.max_txn_length.unwrap_or(program.max_txn_length);
     program.max_writes_per_key = options.max_writes_per_key.unwrap_or(program.max_writes_per_key);

@@ -1,12 +1,13 @@
 //! Runs one test, with one seed or many, and reports its result.
 
+use std::env;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::{env, fs};
 
 use checks::verdict::Verdict;
 use clap::ValueEnum as _;
 use models::__private::external;
+use output::{Kind, Target};
 use reports::__private::PAGE;
 use scenarios::__private::replay::command;
 use scenarios::__private::{
@@ -19,17 +20,17 @@ use serde_json::{Value, json};
 use sim_core::{Peer, SimDuration};
 
 use super::brief::{self, Failure};
-use super::logs::{self, Excerpt, Logs};
+use super::logs::{Excerpt, Logs};
 use super::options::TestOptions;
 use super::scenario::{self, Additions};
-use crate::cli::error::{CliError, file_error};
+use crate::cli::error::CliError;
 use crate::cli::signals::on_ctrl_c;
 use crate::cli::{arguments, campaign};
 use crate::commands::explore;
 use crate::commands::show::Format;
 use crate::findings::findings;
-use crate::out_dir;
-use crate::out_dir::atomic_write::write_atomic;
+use crate::out_dir::folder::{self, Contents};
+use crate::out_dir::{self, target};
 use crate::terminal::progress::ProgressMeter;
 use crate::terminal::run_progress::{self, StopConditions};
 use crate::terminal::summary::{SummaryOptions, summary};
@@ -103,16 +104,15 @@ impl Trial {
         let format = path.extension().and_then(|ending| Format::from_str(ending.to_str()?, true).ok());
         let text =
             convert(&scenario.to_brief_text(), &self.name, format.unwrap_or(Format::Ron).into(), None)?;
-        write_atomic(path, text.as_bytes())
+        target::write(&Target::check(path, Kind::Scenario)?, &text)
     }
 
     /// Saves the scenario where the printed commands find it, and loads it under that name.
     fn save(&self) -> Result<ValidScenario, CliError> {
         let text = self.scenario.to_brief_text();
         let write = |folder: PathBuf| {
-            fs::create_dir_all(&folder).map_err(|error| file_error(&folder, error))?;
-            let path = folder.join(&self.name);
-            write_atomic(&path, text.as_bytes()).map(|()| path)
+            output::folder::create(&folder)?;
+            output::write_numbered(&folder.join(&self.name), &text)
         };
         let path = write(STORE.into()).or_else(|_| write(env::temp_dir()))?;
         Ok(ValidScenario::parse(&path.display().to_string(), &text, &[])?)
@@ -135,7 +135,7 @@ impl Trial {
     fn run_once(&self, wishes: &Wishes<'_>) -> Result<Result<Report, Nondeterminism>, CliError> {
         let loaded = self.save()?;
         loaded.notes.iter().for_each(|note| say!("squall: {note}"));
-        let folder = campaign::folder(wishes.out)?;
+        let folder = folder::open(wishes.out, Contents::Run(&loaded, self.seed))?;
         let is_brief = wishes.story == Story::OnRequest;
         let only_seed = arguments::Seeds { from: self.seed, until: self.seed.saturating_add(1) };
         let result = match self.seeds {
@@ -162,9 +162,9 @@ impl Trial {
             }
             if let Some(dir) = folder.as_ref().map(Folder::path) {
                 let (seed, nodes) = (outcome.record.seed, 0..loaded.scenario.cluster.nodes);
-                logs.write(nodes.map(|node| outcome.record.name_of(Peer::node(node))), dir)?;
+                let logs = logs.write(nodes.map(|node| outcome.record.name_of(Peer::node(node))), dir)?;
                 out_dir::write_run(&loaded, (outcome, Default::default()), None, dir)?;
-                let [page, logs] = [PAGE, logs::FOLDER].map(|name| dir.join(name).display().to_string());
+                let page = dir.join(PAGE).display().to_string();
                 report.text += &format!("\nreport       {page}, of seed {seed}\nlogs         {logs}\n");
             }
         }
@@ -267,7 +267,7 @@ fn run_seeds(
     }
     let meter = ProgressMeter::new("runs");
     let stop = on_ctrl_c()?;
-    let mut campaign = campaign::open((None, None), RUNS, (wishes.jobs, &meter, stop), |_| true)?;
+    let mut campaign = campaign::open(None, RUNS, (wishes.jobs, &meter, stop), |_| true)?;
     let seeds = Seeds::of(SeedShard::WHOLE, from, from..until);
     let mut explored =
         meter.follow(|| scenarios::__private::explore_with_caveats(loaded, &seeds, &mut campaign));

@@ -6,12 +6,10 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use checks::verdict::Witness;
-pub use reports::__private::is_picture;
-use reports::__private::{Player, Run, ViolationContext, WITNESS_PLOTS, write_reports};
+use reports::__private::{Player, Run, ViolationContext, write_reports};
+pub use reports::__private::{is_picture, is_study_chart};
 
 pub use self::studies::{write_comparison, write_exploration, write_metastable, write_sweep};
-use super::overwrite_guard::{SVG_SIGNATURE, has_signature};
-use crate::cli::campaign::overwrite_error;
 use crate::cli::error::CliError;
 
 /// Writes the chart and the report of a validation.
@@ -45,9 +43,5 @@ pub fn write_witness(
     dir: &Path,
     stem: &str,
 ) -> Result<Vec<PathBuf>, CliError> {
-    let mut paths = WITNESS_PLOTS.iter().map(|(kind, _)| dir.join(format!("{stem}-{kind}.svg")));
-    if let Some(path) = paths.find(|path| path.exists() && !has_signature(path, SVG_SIGNATURE)) {
-        return Err(overwrite_error(&path));
-    }
     Ok(write_reports::write_violation(context, witness, dir, stem).context("cannot write the pictures")?)
 }

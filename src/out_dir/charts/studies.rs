@@ -112,7 +112,7 @@ pub fn write_comparison(findings: &Findings<'_>, dir: &Path, slides: bool) -> Re
     write_reports::write_comparison_with(&input, &findings.curves, &courses(review), dir)
         .context("cannot write the pictures")?;
     if slides {
-        let written = write_reports::write_comparison_slides(&input, &dir.join("slides"))
+        let written = write_reports::write_comparison_slides(&input, &dir.join(crate::out_dir::SLIDES))
             .context("cannot write the slides")?;
         if written == 0 {
             say!(

@@ -1,7 +1,6 @@
 //! Writes the tidy tables of `--out`: `runs.csv` for a campaign, and `timeseries.csv` for a run.
 //!
-//! A table that cannot be written costs none of the other files: its error is reported when the command ends. So is a
-//! user's own file of the same name, which stays as it is.
+//! A table that cannot be written costs none of the other files: its error is reported when the command ends.
 
 mod hunt;
 mod runs;
@@ -10,22 +9,21 @@ mod settings;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use scenarios::__private::{
-    Candidate, Hunt, Probe, RunTable, Study, TIMESERIES_HEAD, ValidScenario, export, varied,
-};
+use scenarios::__private::{Candidate, Hunt, Probe, RunTable, Study, ValidScenario, export, varied};
 use scenarios::Exploration;
 use sim_core::__private::Record;
 
-use super::{atomic_write, deferred_errors, overwrite_guard};
-use crate::cli::campaign::overwrite_error;
-use runs::{Candidates, VERDICT_COLUMNS};
+use super::deferred_errors;
+use runs::Candidates;
 
-const RUNS: &str = "runs.csv";
-const TIMESERIES: &str = "timeseries.csv";
+pub(super) const RUNS: &str = "runs.csv";
+pub(super) const TIMESERIES: &str = "timeseries.csv";
 
 /// Writes the curves of a run. Returns the file's path if that succeeded.
 pub fn write_timeseries(dir: &Path, record: &Record) -> Option<PathBuf> {
-    write(dir.join(TIMESERIES), TIMESERIES_HEAD, |out| export::write_timeseries(record, out))
+    deferred_errors::defer(output::folder::write_with(dir, TIMESERIES, |out| {
+        export::write_timeseries(record, out)
+    }))
 }
 
 /// Writes the runs of an exploration.
@@ -73,19 +71,5 @@ pub fn write_hunt(dir: &Path, loaded: &ValidScenario, found: &Hunt) {
 }
 
 fn write_runs(dir: &Path, content: impl FnOnce(&mut dyn Write) -> io::Result<()>) {
-    write(dir.join(RUNS), VERDICT_COLUMNS, content);
-}
-
-fn write(
-    path: PathBuf,
-    signature: &str,
-    content: impl FnOnce(&mut dyn Write) -> io::Result<()>,
-) -> Option<PathBuf> {
-    let is_foreign = path.is_file() && !overwrite_guard::has_signature(&path, signature);
-    let written = if is_foreign {
-        Err(overwrite_error(&path))
-    } else {
-        atomic_write::write_atomic_with(&path, content)
-    };
-    deferred_errors::defer(written).map(|()| path)
+    deferred_errors::defer(output::folder::write_with(dir, RUNS, content));
 }

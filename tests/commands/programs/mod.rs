@@ -6,6 +6,7 @@ mod course;
 mod debugger;
 mod edits;
 mod lab;
+mod safety;
 mod state;
 mod stories;
 mod verdicts;

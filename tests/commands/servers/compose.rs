@@ -6,7 +6,7 @@ use std::process::Command;
 
 use super::applications::Application;
 use super::{assert_says, in_folder};
-use crate::common::{err, out, skip};
+use crate::common::{err, files_with, out, skip};
 
 const FILLED: [&str; 2] = ["model.load=sh load.sh", "model.check=true"];
 
@@ -21,15 +21,6 @@ fn translated(name: &str, compose: &str, prepare: impl FnOnce(&Application)) -> 
 }
 
 /// Returns the files at or below `path` that have a text.
-fn files_with(path: &Path, text: &str) -> Vec<String> {
-    if path.is_dir() {
-        let entries = fs::read_dir(path).expect("a folder").flatten();
-        return entries.flat_map(|entry| files_with(&entry.path(), text)).collect();
-    }
-    let has_text = fs::read(path).is_ok_and(|bytes| String::from_utf8_lossy(&bytes).contains(text));
-    Vec::from_iter(has_text.then(|| path.display().to_string()))
-}
-
 #[test]
 fn a_service_gets_the_words_and_variables_that_compose_gives_it() {
     let compose = r#"

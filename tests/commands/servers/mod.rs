@@ -8,6 +8,7 @@ mod compose;
 mod faults;
 mod hunts;
 mod reports;
+mod secrets;
 
 use std::fs;
 use std::path::{Path, PathBuf};

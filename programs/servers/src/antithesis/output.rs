@@ -1,11 +1,11 @@
 //! Reads the JSON that the SDKs write, one message in each line.
 
+use programs::__private::secrets;
 use programs::shortened;
 use serde::Deserialize;
 use serde_json::{Map, Value as Json};
 
 use super::Kind;
-use crate::outside::Secrets;
 
 /// Maximum number of characters of a message in a property's name, which also names a capsule's file.
 const MESSAGE_CHARS_MAX: usize = 160;
@@ -56,8 +56,8 @@ impl Assertion {
         }
     }
 
-    pub(crate) fn message(&self, secrets: &Secrets) -> String {
-        shortened(&secrets.hidden(self.message.replace(char::is_control, " ")), MESSAGE_CHARS_MAX)
+    pub(crate) fn message(&self) -> String {
+        shortened(&secrets::masked(&self.message.replace(char::is_control, " ")), MESSAGE_CHARS_MAX)
     }
 
     pub(crate) fn is_violated(&self) -> bool {
@@ -83,7 +83,7 @@ impl Assertion {
 
 /// Removes the whole messages from `buffer`. Some SDKs write a message and its line break in two calls, so a line can
 /// have several, and the last message need not wait for its line break.
-pub(crate) fn take(buffer: &mut Vec<u8>, secrets: &Secrets) -> Vec<Message> {
+pub(crate) fn take(buffer: &mut Vec<u8>) -> Vec<Message> {
     let (mut messages, mut rest) = (Vec::new(), Vec::new());
     for line in buffer.split_inclusive(|byte| *byte == b'\n') {
         let text = String::from_utf8_lossy(line);
@@ -100,7 +100,7 @@ pub(crate) fn take(buffer: &mut Vec<u8>, secrets: &Secrets) -> Vec<Message> {
             break;
         }
         let read = values.into_iter().map(message).chain(error.map(Err));
-        messages.extend(read.map(|result| result.unwrap_or_else(|error| malformed(&error, &text, secrets))));
+        messages.extend(read.map(|result| result.unwrap_or_else(|error| malformed(&error, &text))));
     }
     *buffer = rest;
     messages
@@ -120,9 +120,9 @@ fn message(mut fields: Map<String, Json>) -> serde_json::Result<Message> {
     })
 }
 
-fn malformed(error: &serde_json::Error, line: &str, secrets: &Secrets) -> Message {
-    let line = shortened(&secrets.hidden(line.trim().replace(char::is_control, " ")), QUOTE_CHARS_MAX);
-    Message::Malformed(format!("{}, in `{line}`", secrets.hidden(error.to_string())))
+fn malformed(error: &serde_json::Error, line: &str) -> Message {
+    let line = shortened(&secrets::masked(&line.trim().replace(char::is_control, " ")), QUOTE_CHARS_MAX);
+    Message::Malformed(format!("{}, in `{line}`", secrets::masked(&error.to_string())))
 }
 
 /// Python writes `NaN` and `Infinity`, which JSON lacks. They must not hide the failure whose details they are.
@@ -146,7 +146,6 @@ fn with_quoted_non_numbers(line: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::{Message, take};
-    use crate::outside::Secrets;
 
     fn line(kind: &str, [must_hit, hit, condition]: [bool; 3]) -> String {
         format!(
@@ -170,7 +169,7 @@ mod tests {
             ("reachability", [false, true, true], "Unreachable violated"),
             ("reachability", [false, false, false], "Unreachable"),
         ] {
-            let messages = take(&mut line(kind, flags).into_bytes(), &Secrets::default());
+            let messages = take(&mut line(kind, flags).into_bytes());
             let [Message::Assertion(assertion)] = &messages[..] else { panic!("{messages:?}") };
             let result = match (assertion.is_violated(), assertion.is_satisfied()) {
                 (true, _) => " violated",
@@ -179,7 +178,7 @@ mod tests {
             };
             assert_eq!(format!("{:?}{result}", assertion.kind()), expected);
             assert!(!(assertion.is_violated() && assertion.is_satisfied()));
-            assert_eq!(assertion.message(&Secrets::default()), "é \"NaN");
+            assert_eq!(assertion.message(), "é \"NaN");
         }
     }
 
@@ -187,14 +186,14 @@ mod tests {
     fn the_messages_do_not_depend_on_where_a_write_ends() {
         let always = line("always", [true; 3]);
         let text = format!("{always}\n\nnonsense\n{}\n{always}{always}\n", line("alwys", [true; 3]));
-        let whole = take(&mut text.clone().into_bytes(), &Secrets::default());
+        let whole = take(&mut text.clone().into_bytes());
         let kinds: Vec<bool> = whole.iter().map(|message| matches!(message, Message::Malformed(_))).collect();
         assert_eq!(kinds, [false, true, true, false, false]);
         for cut in 0..text.len() {
             let mut buffer = text.as_bytes()[..cut].to_vec();
-            let mut messages = take(&mut buffer, &Secrets::default());
+            let mut messages = take(&mut buffer);
             buffer.extend(&text.as_bytes()[cut..]);
-            messages.extend(take(&mut buffer, &Secrets::default()));
+            messages.extend(take(&mut buffer));
             assert_eq!((&messages, buffer.len()), (&whole, 0), "{cut}");
         }
     }

@@ -118,7 +118,12 @@ fn scalar(json: &Json) -> Option<Value> {
     match json {
         Json::Null => Some(Value::Nil),
         Json::Number(number) => number.as_i64().map(Value::Int),
-        Json::String(text) => Some(text.trim().parse().map_or_else(|_| text.as_str().into(), Value::Int)),
+        Json::String(text) => {
+            Some(text.trim().parse().map_or_else(
+                |_| programs::__private::secrets::masked_result(text).as_str().into(),
+                Value::Int,
+            ))
+        }
         _ => None,
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::interpolation;
+use super::interpolation::{self, Expansion};
 
 /// Variables by name.
 pub type Values = BTreeMap<String, String>;
@@ -16,10 +16,10 @@ pub fn read(
     lookup: &dyn Fn(&str) -> Option<String>,
     values: &mut Values,
 ) -> Result<(), (usize, String)> {
-    let mut rest = text.trim_start();
+    let (mut rest, expansion) = (text.trim_start(), Expansion::default());
     while !rest.is_empty() {
         let number = || 1 + text[..text.len() - rest.len()].matches('\n').count();
-        rest = statement(rest, lookup, values).map_err(|reason| (number(), reason))?.trim_start();
+        rest = statement(rest, lookup, &expansion, values).map_err(|reason| (number(), reason))?.trim_start();
     }
     Ok(())
 }
@@ -28,6 +28,7 @@ pub fn read(
 fn statement<'t>(
     text: &'t str,
     lookup: &dyn Fn(&str) -> Option<String>,
+    expansion: &Expansion,
     values: &mut Values,
 ) -> Result<&'t str, String> {
     let (line, next_lines) = text.split_once('\n').unwrap_or((text, ""));
@@ -44,8 +45,8 @@ fn statement<'t>(
         return Err("expected NAME=VALUE".into());
     }
     let Some(sign) = sign else {
-        values.extend(lookup(name).map(|value| (name.into(), value)));
-        return Ok(next_lines);
+        values.extend(expansion.count(|| lookup(name)).map(|value| (name.into(), value)));
+        return expansion.check().map(|()| next_lines);
     };
     let start = text[sign + 1..].trim_start_matches([' ', '\t']);
     let (source, rest) = match start.chars().next() {
@@ -55,9 +56,10 @@ fn statement<'t>(
             (value.split_once(" #").map_or(value, |(value, _)| value).trim_end().into(), next_lines)
         }
     };
-    let known = |name: &str| lookup(name).or_else(|| values.get(name).cloned());
-    let value = interpolation::evaluate(&interpolation::parse(&source)?, &known)?;
-    values.insert(name.into(), value);
+    let known = |name: &str| expansion.count(|| lookup(name).or_else(|| values.get(name).cloned()));
+    let value = interpolation::evaluate(&interpolation::parse(&source)?, &known);
+    expansion.check()?;
+    values.insert(name.into(), value?);
     Ok(rest)
 }
 
@@ -111,6 +113,14 @@ mod tests {
             assert_eq!(values(text).map(|all| all["V"].clone()).as_deref(), Ok(expected), "{text}");
         }
         assert_eq!(values("OUTER\nUNSET\n"), Ok([("OUTER".into(), "out".into())].into()));
+    }
+
+    #[test]
+    fn values_that_double_end_at_the_limit() {
+        let lines = (1..100).map(|number| format!("V{number}=${{V{0}}}${{V{0}}}\n", number - 1));
+        let (line, reason) = values(&format!("V0=abcd\n{}", lines.collect::<String>())).unwrap_err();
+        // Line n uses 4 * 2^(n - 1) bytes, and the first 22 use 8 less than 2^24.
+        assert!(line == 23 && reason.contains("16 MiB"), "{line}: {reason}");
     }
 
     #[test]

@@ -1,6 +1,36 @@
 //! Variables in a text, as in `${PORT:-8000}`. The syntax is that of the Compose specification, "Interpolation".
 
+use std::cell::Cell;
+
 const DEPTH_MAX: usize = 32;
+/// Maximum total size of the values that the variables of one file or template stand for. Each use counts.
+const EXPANDED_BYTES_MAX: usize = 16 << 20;
+
+/// The bytes that the variables of one file or template have stood for so far.
+#[derive(Debug, Default)]
+pub struct Expansion(Cell<usize>);
+
+impl Expansion {
+    /// Counts the value of a variable, and returns it unless the limit is exceeded.
+    pub fn count(&self, value: impl FnOnce() -> Option<String>) -> Option<String> {
+        self.check().ok()?;
+        value().inspect(|value| self.0.set(self.0.get().saturating_add(value.len())))
+    }
+
+    /// Checks the limit.
+    ///
+    /// # Errors
+    /// If a value has exceeded it, so that later ones are missing.
+    pub fn check(&self) -> Result<(), String> {
+        if self.0.get() <= EXPANDED_BYTES_MAX {
+            return Ok(());
+        }
+        Err(format!(
+            "the variables expand to more than {} MiB; look for values that repeat each other",
+            EXPANDED_BYTES_MAX >> 20
+        ))
+    }
+}
 
 /// A piece of a text.
 #[derive(Clone, Debug, PartialEq, Eq)]

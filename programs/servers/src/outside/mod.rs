@@ -2,7 +2,6 @@
 
 pub mod env_file;
 pub mod interpolation;
-mod secrets;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -11,11 +10,12 @@ use std::{fmt, io};
 
 use minijinja::value::Object;
 use minijinja::{Error, ErrorKind, Value};
+use programs::__private::secrets;
 use sim_core::__private::content_hash;
 
 use crate::config::Servers;
 use env_file::Values;
-pub(crate) use secrets::Secrets;
+use interpolation::Expansion;
 
 /// The default file of variables.
 pub const DOTENV: &str = ".env";
@@ -31,7 +31,7 @@ pub(crate) struct Outside {
 
 #[derive(Default)]
 struct State {
-    /// Each reference that a template has used, with its value.
+    /// The name of each variable or file that a template has used, with its value.
     used: BTreeSet<(String, String)>,
     /// The real paths of the files that it has read.
     files: BTreeSet<PathBuf>,
@@ -40,6 +40,8 @@ struct State {
     earlier_requests: u64,
     /// The last variable that the current template has not found.
     missing: Option<String>,
+    /// The values that it has found.
+    expansion: Expansion,
 }
 
 /// Returns a variable of Squall's own environment.
@@ -81,7 +83,10 @@ impl Outside {
         });
         // An application may read the file itself.
         if settings.groups.iter().any(|group| settings.project_of(group).is_some()) {
-            outside.dotenv.iter().for_each(|values| outside.note_all(values));
+            outside
+                .dotenv
+                .as_ref()
+                .map_or_else(|_| secrets::add_unknown(), |values| outside.note_all(values));
         }
         Arc::new(outside)
     }
@@ -108,13 +113,14 @@ impl Outside {
         let bytes = self.read(name).map_err(unreadable)?;
         let text =
             String::from_utf8(bytes).map_err(|_| unreadable(io::Error::other("it is not text in UTF-8")))?;
-        self.state().used.insert((reference, text.clone()));
-        Ok(text)
+        self.state().used.insert((name.into(), text.clone()));
+        self.state().expansion.count(|| Some(text)).ok_or(ErrorKind::InvalidOperation.into())
     }
 
     pub(crate) fn begin_template(&self) {
         let mut state = self.state();
         state.missing = None;
+        state.expansion = Expansion::default();
         state.earlier_requests = state.requests;
     }
 
@@ -131,9 +137,14 @@ impl Outside {
         )))
     }
 
-    /// Returns the reason why `.env` cannot be read, if a template may have needed it.
-    pub(crate) fn failure(&self) -> Option<&String> {
-        self.dotenv.as_ref().err().filter(|_| self.state().missing.is_some())
+    /// Returns why the current template lacks values: they exceed the limit, or it may have needed an unreadable `.env`.
+    pub(crate) fn failure(&self) -> Option<String> {
+        let state = self.state();
+        state
+            .expansion
+            .check()
+            .err()
+            .or_else(|| self.dotenv.as_ref().err().filter(|_| state.missing.is_some()).cloned())
     }
 
     pub(crate) fn is_consulted(&self) -> bool {
@@ -146,9 +157,9 @@ impl Outside {
         (!used.is_empty()).then(|| content_hash(used))
     }
 
-    /// `settings` is the text of the model's settings.
-    pub(crate) fn secrets(&self, settings: &str) -> Secrets {
-        Secrets::new(self.state().used.iter(), settings)
+    /// Declares the values in use as secrets. `settings` is the text of the model's settings.
+    pub(crate) fn declare_secrets(&self, settings: &str) {
+        secrets::add(self.state().used.iter().map(|(name, value)| (name.as_str(), value.as_str())), settings);
     }
 
     /// Returns the real paths of the files that values come from.
@@ -171,17 +182,18 @@ impl Outside {
     fn read(&self, name: &str) -> io::Result<Vec<u8>> {
         let path = self.project.clone().unwrap_or_default().join(name);
         self.state().files.extend(path.canonicalize());
+        files::note_input(&path);
         read_once(&path)
     }
 
     fn variable(&self, name: &str) -> Option<String> {
         let value = environment(name).or_else(|| self.dotenv.as_ref().ok()?.get(name).cloned())?;
-        self.state().used.insert((format!("${{{name}}}"), value.clone()));
+        self.state().used.insert((name.to_string(), value.clone()));
         Some(value)
     }
 
     fn note_all(&self, values: &Values) {
-        self.state().used.extend(values.iter().map(|(name, value)| (format!("${{{name}}}"), value.clone())));
+        self.state().used.extend(values.iter().map(|(name, value)| (name.to_string(), value.clone())));
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -196,7 +208,9 @@ impl Object for Outside {
         if self.project.is_none() {
             return Some(format!("${{{name}}}").into());
         }
+        self.state().expansion.check().ok()?;
         let value = self.variable(name);
+        let value = self.state().expansion.count(|| value);
         if value.is_none() {
             self.state().missing = Some(name.into());
         }

@@ -10,7 +10,6 @@ use super::project::Project;
 use super::{FOLDER, NodePlan, Source};
 use crate::config::ServerGroup;
 use crate::lookup;
-use crate::outside::Secrets;
 
 /// A command, and the setting that it comes from.
 #[derive(Clone, Debug)]
@@ -21,8 +20,6 @@ pub(crate) struct Job {
     pub(crate) command: Command,
     /// The program `env` and its arguments, if the command needs another folder or the node's copy of its program.
     launcher: Option<(PathBuf, Vec<String>)>,
-    /// The values that its output must not show.
-    pub(crate) secrets: Arc<Secrets>,
 }
 
 /// The project as one node sees it.
@@ -35,7 +32,7 @@ pub(super) struct View {
 
 impl Job {
     pub(super) fn new(name: String, setting: String, command: Command) -> Job {
-        Job { name, setting, command, launcher: None, secrets: Arc::default() }
+        Job { name, setting, command, launcher: None }
     }
 
     /// Returns the command that the supervisor starts.

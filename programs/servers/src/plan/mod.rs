@@ -11,13 +11,14 @@ use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use programs::__private::secrets;
 use serde_json::json;
 use sim_core::__private::content_hash;
 use sim_core::{ConfigError, SimDuration};
 
-use crate::config::{ServerGroup, Servers, invalid};
+use crate::config::{Servers, invalid};
 use crate::lookup;
-use crate::outside::{Outside, Secrets};
+use crate::outside::Outside;
 use crate::template::{self, Variables};
 use filler::Filler;
 pub use installed::Installed;
@@ -35,7 +36,6 @@ pub(crate) struct Plan {
     pub(crate) binaries: BTreeMap<String, u64>,
     /// Whether a template refers to a value from outside the scenario.
     pub(crate) has_references: bool,
-    pub(crate) secrets: Arc<Secrets>,
 }
 
 pub(crate) struct NodePlan {
@@ -104,7 +104,7 @@ impl Plan {
         };
         let nodes = all.iter().map(plan).collect::<Result<_, _>>()?;
         let has_references = outside.is_consulted();
-        let plan = Plan { nodes, binaries: BTreeMap::new(), has_references, secrets: Arc::default() };
+        let plan = Plan { nodes, binaries: BTreeMap::new(), has_references };
         plan.check_surroundings().map(|()| plan)
     }
 
@@ -118,13 +118,10 @@ impl Plan {
             plan.admit_programs(settings, replacement.as_deref())?;
             plan.admit_surroundings(settings, &outside).map(|()| plan)
         };
-        let mut plan = Plan::filled(settings, nodes, &outside)
-            .and_then(complete)
-            .map_err(|error| invalid(error.path, outside.secrets(&text).hidden(error.message)))?;
+        let plan = Plan::filled(settings, nodes, &outside).and_then(complete);
+        outside.declare_secrets(&text);
         outside.hash().into_iter().for_each(programs::__private::admit_input);
-        plan.secrets = Arc::new(outside.secrets(&text));
-        plan.nodes.iter_mut().flat_map(NodePlan::jobs).for_each(|job| job.secrets = plan.secrets.clone());
-        Ok(plan)
+        plan.map_err(|error| invalid(error.path, secrets::masked(&error.message)))
     }
 
     /// Returns the program that replaces the first server's. `digest` is a hash of the settings.
@@ -136,19 +133,7 @@ impl Plan {
         names.extend(
             settings.groups.iter().filter_map(|group| Some(format!("{}/*", group.template.as_ref()?))),
         );
-        // A mount can replace a library.
-        let is_plain = |group: &ServerGroup| {
-            group.env.is_empty()
-                && group.env_files.is_empty()
-                && group.mounts.is_empty()
-                && group.template.is_none()
-        };
-        let is_simple = names.len() == 1
-            && settings.project.is_none()
-            && settings.load.is_none()
-            && settings.groups.iter().all(is_plain)
-            && !self.has_references;
-        let replacement = programs::__private::admit_cluster(digest, &names, is_simple)
+        let replacement = programs::__private::admit_cluster(digest, &names)
             .map_err(|message| invalid("groups[0].command", message))?;
         if replacement.is_some() && self.nodes[0].versions.is_empty() {
             return Err(invalid(
@@ -193,11 +178,13 @@ impl Plan {
         };
         let mut private = outside.files();
         for name in &settings.private {
+            secrets::add_unknown();
             let real = Path::new(folder).join(name).canonicalize();
             private.insert(real.map_err(|error| invalid("private", format!("cannot find {name}: {error}")))?);
         }
         let project = Project::of(folder, private).map_err(|reason| invalid("project", reason))?;
         programs::__private::admit_input(content_hash(&project.hashes));
+        programs::__private::admit_place(project.layout());
         for node in
             self.nodes.iter_mut().filter(|node| settings.project_of(&settings.groups[node.group]).is_some())
         {
@@ -216,7 +203,7 @@ impl Plan {
     /// Returns a hash of each program, and of each entry of the project.
     pub(crate) fn hashes(&self) -> BTreeMap<String, u64> {
         let project = self.nodes.iter().find_map(|node| node.project.as_deref());
-        let binaries = self.binaries.iter().map(|(name, hash)| (self.secrets.hidden(name.clone()), *hash));
+        let binaries = self.binaries.iter().map(|(name, hash)| (secrets::masked(name), *hash));
         binaries.chain(project.iter().flat_map(|own| own.hashes.clone())).collect()
     }
 }

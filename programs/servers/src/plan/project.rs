@@ -96,6 +96,35 @@ impl Project {
         })
     }
 
+    /// Returns a hash of its place, and of the names and permissions that [`Project::hashes`] leave out.
+    pub(super) fn layout(&self) -> u64 {
+        let entry = |(path, entry): &(PathBuf, Entry)| match entry {
+            Entry::File(_, permissions) => content_hash(&(path, format!("{permissions:?}"))),
+            Entry::Folder | Entry::Shared => content_hash(path),
+        };
+        content_hash(&(&self.root, Vec::from_iter(self.entries.iter().map(entry))))
+    }
+
+    /// Removes the files that are as the project has them from a copy of a node's folder.
+    pub(crate) fn remove_unchanged(&self, folder: &Path) -> io::Result<()> {
+        for (path, entry) in self.entries.iter().rev() {
+            let copy = folder.join(path);
+            // A node may have put a link on the way, which leads to the real machine.
+            if path.ancestors().any(|above| folder.join(above).is_symlink()) {
+                continue;
+            }
+            match entry {
+                Entry::File(bytes, _) if fs::read(&copy).is_ok_and(|own| own == *bytes) => {
+                    fs::remove_file(copy)?
+                }
+                // This fails unless the folder is empty.
+                Entry::Folder => drop(fs::remove_dir(copy)),
+                Entry::File(..) | Entry::Shared => {}
+            }
+        }
+        Ok(())
+    }
+
     pub(super) fn mounts(&self) -> impl Iterator<Item = (PathBuf, Source)> {
         let shared = self.entries.iter().filter(|(_, entry)| matches!(entry, Entry::Shared));
         shared.map(|(path, _)| (Path::new(FOLDER).join(path), Source::Real(self.root.join(path))))
@@ -172,6 +201,7 @@ fn is_output(real: &Path) -> bool {
         read.is_ok() && start.starts_with(&own)
     };
     real.extension().is_some_and(|ending| ending == "capsule" || ending == "capsules")
+        || has("squall.lock")
         || has("servers/report.json")
         || has("report.html") && has("record.json")
         || ["runs.jsonl", "worlds.jsonl", "hunts.jsonl", "advise.jsonl"]
@@ -186,7 +216,8 @@ fn names_in(root: &Path, folder: &Path) -> io::Result<Vec<PathBuf>> {
     let mut paths: Vec<PathBuf> = names.collect::<io::Result<_>>()?;
     paths.retain(|path| {
         let real = root.join(path);
-        let is_cache = path.ends_with("__pycache__") || path.ends_with(".git");
+        let is_cache =
+            ["__pycache__", ".git", "squall.lock", ".squall-files"].iter().any(|name| path.ends_with(name));
         (real.is_file() || real.is_dir()) && !is_cache && !is_output(&real)
     });
     paths.sort();

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use programs::__private::secrets;
 use sim_core::__private::{DelegatedFault, Fault, LostChange};
 use sim_core::Time;
 use supervisor::{Damage, Loss};
@@ -40,5 +41,5 @@ pub(super) fn describe(loss: &Loss) -> String {
 /// Names a path within the node's folder from there.
 fn short(path: &Path) -> String {
     let within = path.strip_prefix(FOLDER).ok().filter(|rest| !rest.as_os_str().is_empty());
-    within.unwrap_or(path).to_string_lossy().escape_debug().to_string()
+    secrets::masked(&within.unwrap_or(path).to_string_lossy()).escape_debug().to_string()
 }

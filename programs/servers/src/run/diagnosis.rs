@@ -2,12 +2,13 @@
 
 use std::io;
 
+use programs::__private::secrets;
 use programs::__private::{Breach, CRASH, report_of};
 use programs::shortened;
 use sim_core::{Peer, Time, Violation};
 use supervisor::End;
 
-use super::process::Supervised;
+use super::process::{Supervised, shown};
 use super::remedies;
 
 const UNSUPPORTED: &str = "unsupported call";
@@ -56,7 +57,8 @@ impl Diagnosis {
                 (UNSUPPORTED, format!("made a system call that Squall does not support: {call}"))
             }
         };
-        let reason = process.last_output.reason().filter(|_| name == CRASH);
+        // A campaign stores the headline, so that quotes no log if secrets are in use.
+        let reason = process.last_output.reason().filter(|_| name == CRASH && !secrets::are_in_use());
         let reason =
             reason.map_or_else(String::new, |line| format!(" ({})", shortened(line.trim(), QUOTE_MAX)));
         Diagnosis::new(name, format!("{} {what}{reason}", process.name)).with_log(process)
@@ -69,7 +71,7 @@ impl Diagnosis {
         let lines = lines[first..]
             .iter()
             .take(REPORT_LINES)
-            .map(|line| format!("  {}", shortened(&process.shown(line), QUOTE_MAX)))
+            .map(|line| format!("  {}", shortened(&shown(line), QUOTE_MAX)))
             .collect();
         Some(Diagnosis {
             lines,
@@ -83,7 +85,7 @@ impl Diagnosis {
         Diagnosis {
             lines,
             entry: breach.entry,
-            ..Diagnosis::new(breach.property, format!("{program} {}", breach.what))
+            ..Diagnosis::new(breach.property, format!("{program} {}", secrets::masked(&breach.what)))
         }
     }
 

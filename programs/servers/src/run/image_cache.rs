@@ -1,10 +1,11 @@
 //! Keeps the images of `setup` between commands. An image counts only while every file that its commands have asked for
 //! is as it was, and its own files have their checksum.
 
-use std::os::unix::fs::MetadataExt;
+use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
+use programs::__private::{Premise, secrets};
 use serde::{Deserialize, Serialize};
 use sim_core::__private::content_hash;
 use supervisor::{Command, Image, Input};
@@ -16,34 +17,20 @@ const MANIFEST: &str = "inputs.json";
 const DISK: &str = "disk";
 
 /// The place of one image.
-pub(super) struct Entry<'a> {
+pub(super) struct Entry {
     cache: PathBuf,
     folder: PathBuf,
-    /// A command of the setup. All have the same environment.
-    command: &'a Command,
 }
 
 #[derive(Serialize, Deserialize)]
 struct Manifest {
     checksum: u64,
-    inputs: Vec<Stamped>,
+    inputs: Vec<Premise>,
 }
 
-#[derive(Serialize, Deserialize)]
-struct Stamped(#[serde(with = "StoredInput")] Input, u64);
-
-#[derive(Serialize, Deserialize)]
-#[serde(remote = "Input")]
-enum StoredInput {
-    File(PathBuf),
-    Listing(PathBuf),
-    Command(PathBuf),
-    Environment,
-}
-
-impl Entry<'_> {
-    /// `key` stands for the scenario's part. Returns `None` if there is no cache.
-    pub(super) fn new(key: u64, command: &Command) -> Option<Entry<'_>> {
+impl Entry {
+    /// `key` stands for the scenario's part, and all commands of the setup have the environment of `command`. Returns `None` if there is no cache.
+    pub(super) fn new(key: u64, command: &Command) -> Option<Entry> {
         let of_user = || {
             env::var_os("XDG_CACHE_HOME")
                 .map(PathBuf::from)
@@ -62,31 +49,37 @@ impl Entry<'_> {
             build.mtime(),
             build.mtime_nsec(),
             boot,
-            Input::Environment.stamp(command),
+            supervisor::environment_stamp(command),
         ));
-        Some(Entry { folder: cache.join(format!("{key:016x}")), cache, command })
+        Some(Entry { folder: cache.join(format!("{key:016x}")), cache })
     }
 
     pub(super) fn load(&self) -> Option<Image> {
         let Manifest { checksum, inputs } =
             serde_json::from_slice(&fs::read(self.folder.join(MANIFEST)).ok()?).ok()?;
-        inputs.iter().all(|Stamped(input, stamp)| input.stamp(self.command) == *stamp).then_some(())?;
+        inputs.iter().all(Premise::holds).then_some(())?;
+        for premise in &inputs {
+            if let Premise::Input(input, _) = premise {
+                input.note();
+            }
+        }
         Image::of(&self.folder.join(DISK)).ok().filter(|image| image.checksum() == checksum)
     }
 
-    /// Stores an image, unless an input has changed since the folder `machine` was made for its commands.
+    /// Stores an image, unless it has a secret or an input has changed since the folder `machine` was made for its commands.
     pub(super) fn store(&self, image: &Image, inputs: &[Input], machine: &Path) -> io::Result<()> {
-        let stamped = inputs.iter().map(|input| Stamped(input.clone(), input.stamp(self.command))).collect();
+        let stamped = inputs.iter().cloned().map(Premise::of).collect();
         let changed_at = |path: &Path| path.metadata().ok().map(|file| (file.ctime(), file.ctime_nsec()));
         let has_changed = |input: &Input| match input {
             Input::File(path) => path.is_file() && changed_at(path) >= changed_at(machine),
-            Input::Listing(path) => changed_at(path) >= changed_at(machine),
-            Input::Command(_) | Input::Environment => false,
+            Input::Listing(path) | Input::Modules(path) => changed_at(path) >= changed_at(machine),
+            Input::Command(..) => false,
         };
-        if inputs.iter().any(has_changed) {
+        if inputs.iter().any(has_changed) || secrets::are_in_use() && image.has_bytes(&secrets::occur_in) {
             return Ok(());
         }
-        fs::create_dir_all(&self.cache)?;
+        // A disk may have a secret in a form that Squall does not know.
+        fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.cache)?;
         let draft = TempDir::new_in(&self.cache)?;
         image.write_to(&draft.path().join(DISK))?;
         let manifest = Manifest { checksum: image.checksum(), inputs: stamped };

@@ -24,6 +24,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use models::StateView;
+use programs::__private::secrets;
 use sim_core::__private::Unready;
 use sim_core::{Context, Node, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time, Violation};
 use supervisor::{Clocks, Machine, SyncOutcome, Ticket};
@@ -96,7 +97,8 @@ impl Site {
 
     fn message(&self, packet: Packet) -> Option<(Peer, Message)> {
         let index = self.plan.nodes.iter().position(|node| node.address == *packet.to().ip())?;
-        let has_secret = self.plan.secrets.occur_in(packet.payload());
+        let payload = packet.payload();
+        let has_secret = !payload.is_empty() && (!secrets::shows_logs() || secrets::occur_in(payload));
         let is_powered = self.session.is_powered[index].clone();
         Some((Peer::node(index as u32), Message { packet, is_powered, has_secret }))
     }
@@ -363,7 +365,7 @@ impl fmt::Debug for Message {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Message { packet, has_secret: true, .. } = self else { return self.packet.fmt(f) };
         let (from, to, bytes) = (packet.from().port(), packet.to().port(), packet.payload().len());
-        write!(f, "{} :{from} > :{to}, {bytes} bytes with a secret", packet.kind())
+        write!(f, "{} :{from} > :{to}, {bytes} bytes that may hold a secret", packet.kind())
     }
 }
 

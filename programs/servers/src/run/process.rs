@@ -2,20 +2,19 @@
 
 use std::mem;
 use std::net::Ipv4Addr;
-use std::sync::Arc;
 
 use programs::__private::inspection::{self, Subject};
-use programs::__private::take_log_lines;
+use programs::__private::{secrets, take_log_lines};
 use programs::shortened;
 use supervisor::{Clocks, End, Machine, Process, Stalled};
 
+use super::Ctx;
 use super::diagnosis::Diagnosis;
 use super::last_output::LastOutput;
-use crate::outside::Secrets;
 use crate::plan::Job;
 
 /// Maximum number of characters in a line of the log.
-pub(super) const LINE_CHARS_MAX: usize = 2000;
+const LINE_CHARS_MAX: usize = 2000;
 /// A longer line of output is broken up.
 const LINE_BYTES_MAX: usize = 16 << 20;
 
@@ -27,7 +26,6 @@ pub(super) struct Supervised {
     pub(super) subject: Option<Subject>,
     wake_at: Option<u64>,
     input: String,
-    secrets: Arc<Secrets>,
     /// The unfinished last lines of standard output and standard error.
     unfinished: [Vec<u8>; 2],
     pub(super) last_output: LastOutput,
@@ -35,11 +33,23 @@ pub(super) struct Supervised {
     pub(super) refused: Vec<String>,
 }
 
-/// The result of a step. Only [`Supervised::shown`] makes a line fit to print.
+/// The result of a step. Only [`shown`] makes a line fit to print.
 pub(super) struct Output {
     pub(super) stdout: Vec<String>,
     pub(super) stderr: Vec<String>,
     pub(super) end: Option<End>,
+}
+
+/// Returns a line of a program for a log or a message.
+pub(super) fn shown(line: &str) -> String {
+    shortened(&secrets::masked(line), LINE_CHARS_MAX)
+}
+
+/// Logs a line that has [`shown`] text of a program.
+pub(super) fn log(line: String, ctx: Ctx<'_, '_>) {
+    if let Some(line) = secrets::loggable(line) {
+        ctx.log(line);
+    }
 }
 
 impl Supervised {
@@ -54,12 +64,11 @@ impl Supervised {
         command.seed = seed;
         let process = Process::spawn_on(machine, &command, now, is_server);
         Ok(Supervised {
-            name: job.secrets.hidden(job.name.rsplit('/').next().unwrap_or_default().into()),
+            name: secrets::masked(job.name.rsplit('/').next().unwrap_or_default()),
             process: process.map_err(|error| Diagnosis::cannot_start(error.to_string()))?,
             subject: None,
             wake_at: Some(0),
             input: String::new(),
-            secrets: job.secrets.clone(),
             unfinished: Default::default(),
             last_output: LastOutput::default(),
             refused: Vec::new(),
@@ -69,11 +78,6 @@ impl Supervised {
     /// Returns the time of the next step. It may have passed.
     pub(super) fn wake_at(&self) -> Option<u64> {
         if self.process.is_woken() { Some(0) } else { self.wake_at }
-    }
-
-    /// Returns a line of its output for a log or a message.
-    pub(super) fn shown(&self, line: &str) -> String {
-        shortened(&self.secrets.hidden(line.into()), LINE_CHARS_MAX)
     }
 
     pub(super) fn write_line(&mut self, line: &str) {
@@ -118,7 +122,7 @@ impl Supervised {
             lines.iter().map(|line| String::from_utf8_lossy(line).trim_end().to_owned()).collect::<Vec<_>>()
         });
         for line in stdout.iter().chain(&stderr) {
-            self.last_output.push(&self.shown(line), now.monotonic);
+            self.last_output.push(&shown(line), now.monotonic);
         }
         Some(Output { stdout, stderr, end: step.end })
     }

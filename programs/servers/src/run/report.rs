@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::{fs, io};
 
+use programs::__private::secrets;
 use serde_json::{Value as Json, json};
 use sim_core::{ConfigError, Time};
 use supervisor::{Image, Loss, Lost, Machine};
@@ -13,7 +14,6 @@ use tempfile::TempDir;
 
 use super::{damage, image, nanoseconds};
 use crate::config::Servers;
-use crate::outside::Secrets;
 use crate::plan::{FOLDER, Job, NodePlan, Plan};
 
 /// The place where a run leaves its machines. An ordinary run has none.
@@ -90,12 +90,16 @@ impl Servers {
         let mut write_disk = |image: &Image, index: usize, name: &str| {
             let disk = Path::new(&plan.nodes[index].name).join(name);
             image.write_to(&folder.join(&disk))?;
-            erase_secrets(&plan.secrets, folder, disk, &mut erased)
+            if let Some(project) = &plan.nodes[index].project {
+                project.remove_unchanged(&folder.join(&disk).join("node"))?;
+            }
+            erase_secrets(folder, disk, &mut erased)
         };
-        for (index, (machine, _)) in &kept.machines {
+        let has_disks = secrets::shows_logs();
+        for (index, (machine, _)) in kept.machines.iter().filter(|_| has_disks) {
             write_disk(&machine.image()?, *index, "disk")?;
         }
-        for (index, image) in &kept.images {
+        for (index, image) in kept.images.iter().filter(|_| has_disks) {
             write_disk(image, *index, "disk-after-power-loss")?;
         }
         let programs = programs_of(&plan);
@@ -172,10 +176,13 @@ impl Servers {
         if kept.losses.is_empty() {
             writeln!(text, "  none")?;
         }
+        if !secrets::shows_logs() {
+            return writeln!(text, "\nThe nodes' {}.", secrets::LOGS_LEFT_OUT);
+        }
         writeln!(
             text,
             "\nFiles\n  NODE/log                    the node's output, with the simulated second before each line\n  \
-             NODE/disk                   its disk at the end of the run; `node` in it is {FOLDER}\n  \
+             NODE/disk                   its disk at the end of the run; `node` in it is {FOLDER}, without the project's unchanged files\n  \
              NODE/disk-after-power-loss  its disk after its last power loss, before the server started again\n  \
              report.json                 the programs, the commands and all lost ranges\n  \
              ../history.edn              the clients' operations, in Jepsen's format"
@@ -184,19 +191,14 @@ impl Servers {
 }
 
 /// Erases the secrets in the files at or below `path` within `folder`, and adds those files to `erased`.
-fn erase_secrets(
-    secrets: &Secrets,
-    folder: &Path,
-    path: PathBuf,
-    erased: &mut Vec<PathBuf>,
-) -> io::Result<()> {
+fn erase_secrets(folder: &Path, path: PathBuf, erased: &mut Vec<PathBuf>) -> io::Result<()> {
     let real = folder.join(&path);
-    if secrets.is_empty() {
+    if !secrets::are_in_use() {
         return Ok(());
     }
     let names = [path.file_name().unwrap_or_default().into(), fs::read_link(&real).unwrap_or_default()];
-    if names.iter().any(|name: &PathBuf| secrets.occur_in(name.as_os_str().as_encoded_bytes())) {
-        erased.push(format!("{} (left out)", secrets.hidden(path.display().to_string())).into());
+    if names.iter().any(|name: &PathBuf| secrets::occur_in(name.as_os_str().as_encoded_bytes())) {
+        erased.push(format!("{} (left out)", secrets::masked(&path.display().to_string())).into());
         return if real.symlink_metadata()?.is_dir() {
             fs::remove_dir_all(real)
         } else {
@@ -208,11 +210,11 @@ fn erase_secrets(
     }
     if real.is_dir() {
         return fs::read_dir(real)?
-            .try_for_each(|entry| erase_secrets(secrets, folder, path.join(entry?.file_name()), erased));
+            .try_for_each(|entry| erase_secrets(folder, path.join(entry?.file_name()), erased));
     }
     let mut bytes = if real.is_file() { fs::read(&real)? } else { Vec::new() };
-    if secrets.occur_in(&bytes) {
-        secrets.erase(&mut bytes);
+    if secrets::occur_in(&bytes) {
+        secrets::erase(&mut bytes);
         // The file may be read-only.
         let permissions = real.metadata()?.permissions();
         fs::remove_file(&real)?;
@@ -234,12 +236,13 @@ struct Program {
 fn programs_of(plan: &Plan) -> Vec<Program> {
     let program = |(name, hash): (&String, &u64)| {
         let job = plan.nodes.iter().flat_map(jobs_of).map(|(_, job)| job).find(|job| job.name == *name);
-        let path = job.map(|job| plan.secrets.hidden(job.command.program.display().to_string()));
+        let path = job.map(|job| secrets::masked(&job.command.program.display().to_string()));
         Program {
             name: name.clone(),
             path,
             hash: *hash,
-            version: job.and_then(|job| image::version(plan, job)),
+            // A script may ignore `--version`, and print its log.
+            version: job.filter(|_| secrets::shows_logs()).and_then(|job| image::version(plan, job)),
         }
     };
     plan.hashes().iter().map(program).collect()
@@ -278,9 +281,11 @@ fn loss_json(loss: &Loss) -> Json {
         Lost::Length { from, to } => json!({ "kind": "length", "from": from, "to": to }),
         Lost::Creation => json!({ "kind": "creation" }),
         Lost::Deletion => json!({ "kind": "deletion" }),
-        Lost::Rename { from } => json!({ "kind": "rename", "from": from.to_string_lossy() }),
+        Lost::Rename { from } => {
+            json!({ "kind": "rename", "from": secrets::masked(&from.to_string_lossy()) })
+        }
     };
-    object["path"] = loss.path.to_string_lossy().into();
+    object["path"] = secrets::masked(&loss.path.to_string_lossy()).into();
     object["changed_ns"] = nanoseconds(loss.written_at).into();
     object["text"] = damage::describe(loss).into();
     object

@@ -8,10 +8,10 @@ use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, pidfd_send_signal};
 
 use super::arguments::Address;
 use super::calls::InterpreterLock;
-use super::machine::Input;
 use super::state::{Id, Member, Next, Origin, State, Wait, Zombie};
 use super::tracee::{CallError, Result, Tracee};
 use super::{Program, vdso};
+use crate::inputs::Input;
 use crate::step::End;
 
 impl Program {
@@ -68,13 +68,9 @@ impl Program {
             self.loaded_at = self.clock.now();
         }
         // The kernel has read these itself: the binary or the interpreter, and the dynamic loader.
-        if self.seat.is_some() {
-            for file in std::fs::read_to_string(tracee.proc("maps"))?
-                .lines()
-                .filter_map(|line| Some(&line[line.find('/')?..]))
-            {
-                self.note_input(|| Some(Input::File(file.into())));
-            }
+        let maps = std::fs::read_to_string(tracee.proc("maps"))?;
+        for file in maps.lines().filter_map(|line| Some(&line[line.find('/')?..])) {
+            self.note_input(Input::File(file.into()));
         }
         vdso::install_clock(tracee, &mut self.events, entry(libc::AT_SYSINFO_EHDR))?;
         self.guard_log()

@@ -49,7 +49,8 @@ pub use disk::{Cause, Damage, Damaged, FileSystem, Loss, Lost, PowerLoss, SyncOu
 use events::Events;
 pub(crate) use launch::has_real_counter;
 use machine::Seat;
-pub use machine::{Image, Input, Machine, Mount, MountSource};
+pub(crate) use machine::inputs::{changed_at, environment_stamp, stamp};
+pub use machine::{Image, Machine, Mount, MountSource};
 use random::Random;
 use stalls::Stall;
 pub use stalls::Stalled;

@@ -8,7 +8,7 @@ use indexmap::IndexMap;
 use parse_dockerfile::{
     AddInstruction, Command, CopyInstruction, Flag, HealthcheckArguments, Instruction, Source, Stage,
 };
-use servers::__private::interpolation::{self, Part, Rule, Variable};
+use servers::__private::interpolation::{self, Expansion, Part, Rule, Variable};
 
 use super::project::normalized;
 use super::variables::evaluated;
@@ -41,6 +41,7 @@ pub(super) struct Build<'a> {
     pub(super) context: &'a Path,
     pub(super) target: Option<&'a str>,
     pub(super) args: BTreeMap<&'a str, String>,
+    pub(super) expansion: Expansion,
 }
 
 type Named = Vec<(Option<String>, Image)>;
@@ -56,6 +57,7 @@ impl Build<'_> {
             let name = stage.from.as_.as_ref().map(|(_, name)| name.value.to_lowercase());
             stages.push((name, self.stage(&stage, &globals, &stages)));
         }
+        self.expansion.check().map_err(|reason| (0, reason))?;
         let found = match self.target {
             Some(target) => find(&stages, target),
             None => stages.last().map(|(_, image)| image),
@@ -67,13 +69,13 @@ impl Build<'_> {
     }
 
     fn stage(&self, stage: &Stage<'_, '_>, globals: &BTreeMap<String, String>, earlier: &Named) -> Image {
-        let base = evaluated(&stage.from.image.value, &|name| globals.get(name).cloned());
+        let base = self.evaluated(&stage.from.image.value, globals);
         let mut image = find(earlier, &base).cloned().unwrap_or(Image { base, ..Image::default() });
         let mut args = BTreeMap::new();
         let mut has_own_command = false;
-        for instruction in stage.instructions {
+        for instruction in stage.instructions.iter().take_while(|_| self.expansion.check().is_ok()) {
             let known: BTreeMap<String, String> = args.clone().into_iter().chain(image.env.clone()).collect();
-            let filled = |text: &str| evaluated(text, &|name| known.get(name).cloned());
+            let filled = |text: &str| self.evaluated(text, &known);
             match instruction {
                 Instruction::Add(AddInstruction { dest, .. })
                 | Instruction::Copy(CopyInstruction { dest, .. })
@@ -122,10 +124,14 @@ impl Build<'_> {
         image
     }
 
+    fn evaluated(&self, text: &str, values: &BTreeMap<String, String>) -> String {
+        evaluated(text, &|name| self.expansion.count(|| values.get(name).cloned()))
+    }
+
     /// Handles `ARG`.
     fn declare(&self, text: &str, globals: &BTreeMap<String, String>, args: &mut BTreeMap<String, String>) {
         for (name, default) in assignments(text) {
-            let default = default.map(|text| evaluated(&text, &|name| args.get(name).cloned()));
+            let default = default.map(|text| self.evaluated(&text, args));
             let value =
                 self.args.get(name.as_str()).cloned().or(default).or_else(|| globals.get(&name).cloned());
             args.insert(name, value.unwrap_or_default());

@@ -51,7 +51,7 @@ fn built(service: &Service<'_>, context: &Context<'_>, remarks: &mut Remarks) ->
         node.apply();
         Some(node).filter(|node| !variables.peek(*node).is_empty())
     };
-    let mut build = Build { context: &folder, target: None, args: [].into() };
+    let mut build = Build { context: &folder, target: None, args: [].into(), expansion: Default::default() };
     let target = stated("build.target").map(|node| variables.peek(node));
     build.target = target.as_deref();
     let mut references = Vec::new();

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use servers::__private::env_file::{self, Values};
-use servers::__private::interpolation::{self, Part, Rule, Variable};
+use servers::__private::interpolation::{self, Expansion, Part, Rule, Variable};
 use servers::__private::{DOTENV, environment};
 
 use super::Remarks;
@@ -244,7 +244,10 @@ impl Variables {
 /// An invalid text stays as it is, and a missing required variable is empty.
 pub(super) fn evaluated(text: &str, lookup: &dyn Fn(&str) -> Option<String>) -> String {
     let Ok(parts) = interpolation::parse(text) else { return text.into() };
-    parts.chunks(1).filter_map(|part| interpolation::evaluate(part, lookup).ok()).collect()
+    // A run refuses a text beyond the limit.
+    let expansion = Expansion::default();
+    let counted = |name: &str| expansion.count(|| lookup(name));
+    parts.chunks(1).filter_map(|part| interpolation::evaluate(part, &counted).ok()).collect()
 }
 
 /// Returns a template whose result is this text, even beside an expression.

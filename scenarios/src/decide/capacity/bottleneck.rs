@@ -32,6 +32,15 @@ impl Case<'_> {
     /// Returns the demands and the caveats of a trial.
     pub(super) fn examine(&self, step: i32, seed: u64) -> Result<(Vec<Demand>, Vec<Caveat>), End> {
         let rate = search::rate(step);
+        let (marks, caveats) = self.stored(("marks", rate), seed, || self.marks_and_caveats(rate, seed))?;
+        let timeline = self.timeline(rate);
+        let trial = self.study.load.trial(&self.loaded, &timeline);
+        let counted = || demand::counted(&trial, seed, Time::ZERO + timeline.start);
+        Ok((self.declared(&marks).unwrap_or_else(counted), caveats))
+    }
+
+    /// Runs a trial. Its marks are those after the warm-up of any cache.
+    fn marks_and_caveats(&self, rate: f64, seed: u64) -> Result<(MarkCounts, Vec<Caveat>), End> {
         let Outcome { mut record, caveats, .. } = self.outcome(rate, seed)?;
         let trial = |timeline: &Timeline| self.study.load.trial(&self.loaded, timeline);
         if self.study.inertia.has_cache {
@@ -40,9 +49,7 @@ impl Case<'_> {
                 record.marks.entry(mark).and_modify(|count| *count = count.saturating_sub(early));
             }
         }
-        let timeline = self.timeline(rate);
-        let counted = || demand::counted(&trial(&timeline), seed, Time::ZERO + timeline.start);
-        Ok((self.declared(&record.marks).unwrap_or_else(counted), caveats))
+        Ok((record.marks, caveats))
     }
 
     /// Returns the busiest resource of which twice as much lets a load above `step` pass. Two seeds have to fail with the

@@ -2,7 +2,7 @@
 //!
 //! Each `day` gets an `estimate`, for which each seed has a `search` of its own. A `trial` runs the scaled `load` over a
 //! `timeline`, with the `bursts` spent, and has to meet the `objective`. `demand` is the hand calculation, which
-//! `bottleneck` tests. The healthy system also goes through a `stall`.
+//! `bottleneck` tests. The healthy system also goes through a `stall`. The results of trials are `stored`.
 
 mod allowance;
 mod backlog;
@@ -16,6 +16,7 @@ mod objective;
 mod result;
 mod search;
 mod stall;
+mod stored;
 mod timeline;
 mod trial;
 
@@ -29,6 +30,7 @@ pub use demand::Demand;
 pub use result::{Capacity, DayCapacity, LoadPoint, Stall};
 
 use crate::campaigns::Progress;
+use crate::campaigns::log::Log;
 use crate::catalog::field_paths;
 use crate::decide::bad_days::{self, BadDay};
 use crate::decide::options::goal::Requirement;
@@ -67,6 +69,8 @@ pub struct CapacityPlan<'a> {
     /// Gets each row as soon as it is known, in any order.
     pub on_row: &'a (dyn Fn(&DayCapacity) + Sync),
     pub stop: &'a AtomicBool,
+    /// Keeps the results of finished trials, and has those of an earlier command.
+    pub log: Option<&'a Log<'a>>,
 }
 
 /// The reason why a study ends early.
@@ -210,7 +214,8 @@ impl Study<'_> {
         found.stall = long.stall(healthy, usual)?;
         let deciding = if healthy.briefly.is_some() { &long } else { &short };
         let point = |share: &f64| {
-            deciding.outcome(share * usual, healthy.seed).map(|run| LoadPoint::of(share * usual, &run))
+            let (load, seed) = (share * usual, healthy.seed);
+            deciding.stored(("point", load), seed, || Ok(LoadPoint::of(load, &deciding.outcome(load, seed)?)))
         };
         for point in par_map(&CURVE, point).into_iter().filter(|point| !matches!(point, Err(End::Limit(_)))) {
             found.curve.push(point?);

@@ -1,7 +1,7 @@
 //! The result of a study of capacity.
 
 use models::__private::Unknown;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use sim_core::SimDuration;
 
 use super::{CapacityPlan, Demand};
@@ -66,7 +66,7 @@ pub struct Stall {
 }
 
 /// One trial of the healthy system.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct LoadPoint {
     pub load: f64,
     pub availability: f64,

@@ -67,10 +67,9 @@ impl Case<'_> {
             Fault::Pause,
         );
         loaded.scenario.faults.push(pause.lasting(SimDuration::from_secs_f64(stall.seconds)));
-        Ok(!study.objective.is_collapse(&study.plan.outcome(
-            loaded,
-            timeline.warm_up,
-            study.plan.seeds.start,
-        )?))
+        let (question, seed) = (format!("stall {:?} {}", stall.of, stall.seconds), study.plan.seeds.start);
+        self.stored((&question, timeline.rate), seed, || {
+            Ok(!study.objective.is_collapse(&study.plan.outcome(loaded, timeline.warm_up, seed)?))
+        })
     }
 }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use models::__private::{Component, MarkCounts};
+use serde::{Deserialize, Serialize};
 use sim_core::__private::Abort;
 use sim_core::__private::Record;
 use sim_core::{SimDuration, Time};
@@ -49,7 +50,7 @@ pub(super) struct Case<'a> {
 }
 
 /// The first way in which a trial misses the objective.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) struct Miss {
     pub(super) words: String,
     /// Whether a growing queue is all that is wrong.
@@ -104,6 +105,10 @@ impl<'a> Case<'a> {
     }
 
     pub(super) fn miss(&self, step: i32, seed: u64) -> Result<Option<Miss>, End> {
+        self.stored(("miss", search::rate(step)), seed, || self.run_for_miss(step, seed))
+    }
+
+    fn run_for_miss(&self, step: i32, seed: u64) -> Result<Option<Miss>, End> {
         let Study { plan, load, objective, .. } = self.study;
         let timeline = self.timeline(search::rate(step));
         let (from, length) = (Time::ZERO + timeline.start + timeline.warm_up, timeline.judged);

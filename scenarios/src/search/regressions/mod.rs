@@ -15,12 +15,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use checks::verdict::Verdict;
 
-use crate::campaigns::disk::{RealDisk, replace};
 use crate::format::build_id::program;
 use crate::format::capsule::Capsule;
 use crate::format::error::ScenarioError;
 use crate::format::library;
-use crate::format::schema::Scenario;
+use crate::format::schema::{ModelSpec, Scenario};
 use crate::format::validated::ValidScenario;
 use crate::runner::knobs::Knobs;
 use crate::runner::{CheckResult, Outcome, attempt, panics};
@@ -35,6 +34,8 @@ const EXTENSION: &str = "capsules";
 pub struct Regressions {
     path: PathBuf,
     runs: Vec<SavedRun>,
+    /// The scenario's model, whose settings replace those of the saved runs.
+    model: ModelSpec,
 }
 
 /// One saved run in a regression file.
@@ -151,10 +152,8 @@ impl Regressions {
                 return Err(ScenarioError::Unreadable { path: path.display().to_string(), why: reason });
             }
         };
-        let capsules = Capsule::parse_all(&text, &path.display().to_string(), &loaded.scenario.model)?;
-        let saved =
-            |(text, capsule): (String, _)| SavedRun { capsule: with_saved_knobs(capsule, &text), text };
-        Ok(Some(Regressions { path, runs: capsules.into_iter().map(saved).collect() }))
+        let runs = saved_runs(&text, &path, &loaded.scenario.model)?;
+        Ok(Some(Regressions { path, runs, model: loaded.scenario.model.clone() }))
     }
 
     #[must_use]
@@ -268,20 +267,39 @@ impl Regressions {
             (existing.seed, &existing.check, &existing.loaded.hash)
                 == (capsule.seed, &capsule.check, &capsule.loaded.hash)
         };
-        let index = self.runs.iter().position(same).unwrap_or(self.runs.len());
-        let before = match self.runs.get(index) {
-            Some(saved) => saved.text.split("Capsule(").next().unwrap_or_default().to_string(),
-            None if index == 0 => file_header(&self.path),
-            None => "\n".to_string(),
-        };
-        let saved = SavedRun { text: before + &capsule.body(), capsule };
-        if self.runs.get(index).is_none_or(|existing| existing.text != saved.text) {
+        let (path, mut index) = (self.path.clone(), 0);
+        // A person or another process may have changed the file since it was read.
+        let change = |text: &str| {
+            if text != self.text() {
+                self.runs = saved_runs(text, &path, &self.model).map_err(io::Error::other)?;
+            }
+            index = self.runs.iter().position(same).unwrap_or(self.runs.len());
+            let (before, after) = text.split_at(self.text().len());
+            let comment = match self.runs.get(index) {
+                Some(saved) => saved.text.split("Capsule(").next().unwrap_or_default().to_string(),
+                None if text.trim().is_empty() => file_header(&path),
+                None if before.is_empty() || before.ends_with('\n') => format!("{after}\n"),
+                None => "\n\n".into(),
+            };
+            let rest = if index < self.runs.len() { after } else { "" };
+            let saved = SavedRun { text: comment + &capsule.body(), capsule: capsule.clone() };
             self.runs.splice(index..self.runs.len().min(index + 1), [saved]);
-            let text: String = self.runs.iter().map(|saved| saved.text.as_str()).collect();
-            replace(&RealDisk, &self.path, text.as_bytes())?;
-        }
+            Ok(self.text() + rest)
+        };
+        output::update(&path, change).map_err(|error| io::Error::from(error.reason))?;
         Ok(self.name(index))
     }
+
+    /// Returns the file's text up to the end of its last run.
+    fn text(&self) -> String {
+        self.runs.iter().map(|saved| saved.text.as_str()).collect()
+    }
+}
+
+fn saved_runs(text: &str, path: &Path, model: &ModelSpec) -> Result<Vec<SavedRun>, ScenarioError> {
+    let capsules = Capsule::parse_all(text, &path.display().to_string(), model)?;
+    let saved = |(text, capsule): (String, _)| SavedRun { capsule: with_saved_knobs(capsule, &text), text };
+    Ok(capsules.into_iter().map(saved).collect())
 }
 
 /// Gives a run with the current model settings the knobs that a hunt had turned in its `text`. The failure may need them,

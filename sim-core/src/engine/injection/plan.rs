@@ -95,9 +95,7 @@ impl TriggerEvent<'_> {
             (TriggerEvent::Asks(client), Awaited::Asks(wanted)) => client.to_string() == *wanted,
             (TriggerEvent::Sends(kind), Awaited::Sends(wanted))
             | (TriggerEvent::Receives(kind), Awaited::Receives(wanted)) => kind == wanted,
-            (TriggerEvent::Logs(line), Awaited::Logs(pattern)) => {
-                pattern.split('*').try_fold(line, |rest, part| Some(rest.split_once(part)?.1)).is_some()
-            }
+            (TriggerEvent::Logs(line), Awaited::Logs(pattern)) => crate::faults::log_matches(line, pattern),
             (TriggerEvent::Boots, Awaited::Boots)
             | (TriggerEvent::Syncs, Awaited::Syncs)
             | (TriggerEvent::Crashes, Awaited::Crashes)

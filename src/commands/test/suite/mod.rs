@@ -92,6 +92,8 @@ pub fn grade(path: &str, bin: &str, args: &TestArgs) -> Result<ExitCode, CliErro
             names.join("; ")
         )));
     }
+    args.out.as_deref().map(::output::folder::create).transpose()?;
+    let report = crate::out_dir::target::check(args.junit.as_deref(), ::output::Kind::Junit)?;
     let ignored = args.options.unused_by_suites();
     if !ignored.is_empty() {
         say!(
@@ -127,7 +129,7 @@ pub fn grade(path: &str, bin: &str, args: &TestArgs) -> Result<ExitCode, CliErro
             return Ok(signals::stopped_code());
         }
     }
-    if let Some(file) = &args.junit {
+    if let Some(file) = &report {
         deferred_errors::defer(junit::write(file, &output::test_suites(path, &grades)));
     }
     if args.json {

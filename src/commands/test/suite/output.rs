@@ -67,7 +67,7 @@ pub(super) fn test_suites(suite: &str, grades: &[Grade]) -> Vec<TestSuite> {
                 ("max_score", grade.test.points.to_string()),
             ],
             failure: (!grade.is_passed).then(|| grade.cause.clone()),
-            output: grade.output.clone(),
+            output: crate::out_dir::sharing::omission().map_or_else(|| grade.output.clone(), String::from),
         };
         TestSuite { name: name.into(), cases: grades.iter().map(case).collect() }
     };

@@ -60,7 +60,7 @@ impl Part {
             Part::Platforms => {
                 ".github Cargo.lock Cargo.toml checks/squall-checks/src models/Cargo.toml models/src programs
                 reports/Cargo.toml reports/src scenarios/Cargo.toml scenarios/import/src scenarios/src
-                sim-core/src squall-tokio src tests/few_features.rs tools/container
+                sim-core/output sim-core/src squall-tokio src tests/few_features.rs tools/container
                 tools/xtask/src/ci/features.rs tools/xtask/src/platforms"
             }
             Part::Programs => {

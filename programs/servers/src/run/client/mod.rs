@@ -11,6 +11,8 @@ mod redis;
 use std::net::Ipv4Addr;
 
 use programs::shortened;
+
+use super::process::{log, shown};
 use serde_json::Value as Json;
 use sim_core::__private::MachineEvent;
 use sim_core::{Peer, Reason, Reply, Request};
@@ -160,8 +162,8 @@ impl Client {
         if let Completion::Fail(reason) | Completion::Info(reason) = &completion {
             let outcome =
                 if matches!(completion, Completion::Fail(_)) { "failed" } else { "has an unknown outcome" };
-            let line = format!("{name} {outcome}: {}", shortened(reason, 300));
-            ctx.log(format!("squall: {line}"));
+            let line = format!("{name} {outcome}: {}", shortened(&shown(reason), 300));
+            log(format!("squall: {line}"), ctx);
             site.session.shared().last_failure = Some(line);
         }
         let Some(request) = task.request else {
@@ -174,7 +176,7 @@ impl Client {
                 site.session.shared().has_succeeded = true;
                 let answer =
                     operation::answer(&request.operation.call, site.session.settings.workload, &result);
-                Reply::Done(answer.map_err(|reason| broken(format!("for {name}, {reason}")))?)
+                Reply::Done(answer.map_err(|reason| broken(format!("for {name}, {}", shown(&reason))))?)
             }
             Completion::Fail(_) if matches!(task.function, Function::Txn | Function::Transfer) => {
                 Reply::Failed(Reason::Aborted)

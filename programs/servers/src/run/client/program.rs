@@ -10,7 +10,7 @@ use super::{Completion, Line, broken};
 use crate::operation::Function;
 use crate::plan::Job;
 use crate::run::diagnosis::Diagnosis;
-use crate::run::process::Supervised;
+use crate::run::process::{Supervised, log, shown};
 use crate::run::{Ctx, Site};
 use crate::template::Variables;
 
@@ -48,16 +48,16 @@ impl ClientProgram {
             broken(format!(
                 "{} wrote `{}`: {reason}; its log belongs on standard error",
                 self.process.name,
-                shortened(&self.process.shown(line), 100)
+                shortened(&shown(line), 100)
             ))
         };
         let Answer { r#type, value, error } =
-            serde_json::from_str(line).map_err(|error| wrong(self.process.shown(&error.to_string())))?;
+            serde_json::from_str(line).map_err(|error| wrong(shown(&error.to_string())))?;
         if !self.is_busy {
             return Err(wrong("no operation was waiting".into()));
         }
         self.is_busy = false;
-        let error = self.process.shown(&error.as_str().map_or_else(|| error.to_string(), String::from));
+        let error = shown(&error.as_str().map_or_else(|| error.to_string(), String::from));
         Ok(match r#type {
             Kind::Ok => Completion::Ok(value),
             Kind::Fail => Completion::Fail(error),
@@ -75,7 +75,7 @@ impl Line for ClientProgram {
 
     fn poll(&mut self, site: &Site, ctx: Ctx<'_, '_>) -> Result<Option<Completion>, Diagnosis> {
         let Some(output) = self.process.step(site.now) else { return Ok(None) };
-        output.stderr.iter().for_each(|line| ctx.log(format!("client: {}", self.process.shown(line))));
+        output.stderr.iter().for_each(|line| log(format!("client: {}", shown(line)), ctx));
         if let Some(end) = output.end {
             return Err(Diagnosis::ended(&self.process, &end)
                 .before_start("as the client, which must keep reading operations"));

@@ -11,7 +11,7 @@ use sim_core::SimDuration;
 use supervisor::End;
 
 use super::diagnosis::Diagnosis;
-use super::process::Supervised;
+use super::process::{Supervised, log, shown};
 use super::start::{Delay, Turn};
 use super::{Ctx, Site, remedies};
 use crate::config::Readiness;
@@ -92,7 +92,7 @@ impl Services {
     }
 
     pub(super) fn last_line(&self) -> Option<&str> {
-        self.server()?.last_output.last()
+        self.server()?.last_output.last().filter(|_| programs::__private::secrets::shows_logs())
     }
 
     pub(super) fn states(&self) -> impl Iterator<Item = &ReportedState> {
@@ -129,7 +129,7 @@ impl Services {
                     .entry(role)
                     .or_default()
                     .read(line, &site.node().name, reports, |role, term| ctx.status(role, term))
-                    .map_err(|breach| Diagnosis::of_state(&process.name, &breach, &process.shown(line)))?;
+                    .map_err(|breach| Diagnosis::of_state(&process.name, &breach, &shown(line)))?;
             }
             output
                 .iter()
@@ -248,8 +248,10 @@ impl Services {
     }
 
     fn read(&mut self, role: Role, process: &Supervised, line: &str, site: &Site, ctx: Ctx<'_, '_>) {
-        let shown = process.shown(line);
-        ctx.log(if role == Role::Server { shown } else { format!("{}: {shown}", process.name) });
+        log(
+            if role == Role::Server { shown(line) } else { format!("{}: {}", process.name, shown(line)) },
+            ctx,
+        );
         if role != Role::Server {
             return;
         }

@@ -86,9 +86,7 @@ impl Session {
         if has_ended {
             let unfinished = schedule.iter().flat_map(Schedule::unfinished);
             marks.extend(unfinished.map(|test| format!("{UNFINISHED}{}", test.of(&plan).name)));
-            let mut rests = unread
-                .values()
-                .flat_map(|rest| output::take(&mut [rest, &b"\n"[..]].concat(), &plan.secrets));
+            let mut rests = unread.values().flat_map(|rest| output::take(&mut [rest, &b"\n"[..]].concat()));
             let cut =
                 rests.find_map(|rest| if let Message::Malformed(line) = rest { Some(line) } else { None });
             marks.extend(first_malformed.clone().or(cut).map(|line| format!("{MALFORMED}{line}")));

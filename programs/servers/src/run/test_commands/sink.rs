@@ -5,14 +5,14 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
 
-use programs::{intern, shortened};
+use programs::intern;
 
 use super::satisfy;
 use crate::antithesis::EVALUATED;
 use crate::antithesis::output::{self, Assertion, Message};
 use crate::plan::OUTPUT;
 use crate::run::diagnosis::Diagnosis;
-use crate::run::process::LINE_CHARS_MAX;
+use crate::run::process::{log, shown};
 use crate::run::{Ctx, Site};
 
 /// A pipe of the usual 64 kB that is full holds at least this much; see pipe(7).
@@ -42,7 +42,7 @@ impl Sink {
             let unread = shared.evidence.unread.entry(site.index).or_default();
             unread.extend((unread.len() > LINE_BYTES_MAX).then_some(b'\n'));
             unread.extend(&bytes);
-            output::take(unread, &site.plan.secrets)
+            output::take(unread)
         };
         for message in messages {
             match message {
@@ -51,10 +51,10 @@ impl Sink {
                     ctx.mark("setup complete");
                     site.session.shared().evidence.is_setup_complete = true;
                 }
-                Message::Event(event) => ctx.log(format!("event: {}", shown(event, site))),
+                Message::Event(event) => log(format!("event: {}", shown(&event)), ctx),
                 Message::Ignored => {}
                 Message::Malformed(line) => {
-                    ctx.log(format!("squall: malformed output of an SDK: {line}"));
+                    log(format!("squall: malformed output of an SDK: {line}"), ctx);
                     let line = format!("on {}, {line}", site.node().name);
                     site.session.shared().evidence.first_malformed.get_or_insert(line);
                 }
@@ -65,7 +65,7 @@ impl Sink {
 }
 
 fn judge(assertion: &Assertion, site: &Site, ctx: Ctx<'_, '_>) -> Result<(), Diagnosis> {
-    let (kind, message) = (assertion.kind(), assertion.message(&site.plan.secrets));
+    let (kind, message) = (assertion.kind(), assertion.message());
     let name = kind.name(&message);
     if assertion.hit {
         ctx.mark(EVALUATED);
@@ -83,10 +83,6 @@ fn judge(assertion: &Assertion, site: &Site, ctx: Ctx<'_, '_>) -> Result<(), Dia
         assertion.location().map(|location| format!("location: {location}")),
         details.map(|details| format!("details: {details}")),
     ];
-    let lines = lines.into_iter().flatten().map(|line| shown(line, site));
+    let lines = lines.into_iter().flatten().map(|line| shown(&line));
     Err(Diagnosis::new(intern(&name), format!("{kind:?} \"{message}\" fails")).with_lines(lines))
-}
-
-fn shown(text: String, site: &Site) -> String {
-    shortened(&site.plan.secrets.hidden(text), LINE_CHARS_MAX)
 }

@@ -9,10 +9,10 @@ use nix::errno::Errno;
 
 use crate::command::COMMANDS;
 use crate::executable::is_executable;
+use crate::inputs::Input;
 use crate::shims::{self, Choice};
 use crate::traced::Program;
 use crate::traced::arguments::{Address, Fd};
-use crate::traced::machine::Input;
 use crate::traced::tracee::{PAGE_BYTES, Result};
 use crate::traced::vdso::SCRATCH;
 
@@ -36,7 +36,7 @@ impl Program {
         let Some(name) = path.file_name().filter(|_| path.parent() == Some(COMMANDS.as_ref())) else {
             return Ok(None);
         };
-        self.note_input(|| Some(Input::Command(name.into())));
+        self.note_input(Input::Command(name.into(), self.command.path.clone()));
         let real = find_command(name, &self.command.path, &self.files.choice).ok_or(Errno::ENOENT)?;
         self.files.mention(&real);
         Ok(Some(real))

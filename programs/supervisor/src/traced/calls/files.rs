@@ -22,7 +22,7 @@ use crate::shims::Choice;
 use crate::traced::Program;
 use crate::traced::arguments::{Address, Fd};
 use crate::traced::clock::{EPOCH_NS, SECOND_NS};
-use crate::traced::machine::{Input, Place, SHADOWED, is_mentioned};
+use crate::traced::machine::{Place, SHADOWED, is_mentioned};
 use crate::traced::stat::{self, Stat};
 use crate::traced::state::{Id, Wait};
 use crate::traced::tracee::{CallError, PAGE_BYTES, Result};
@@ -48,6 +48,8 @@ pub(in crate::traced) struct Files {
     pub(super) plain_folders: BTreeSet<OsString>,
     /// On a machine: the bytes that replace the real path which `execve` has put on the new stack.
     pub(in crate::traced) executed: Option<Vec<u8>>,
+    /// Whether Python has looked for modules beside its script.
+    pub(super) has_listed_modules: bool,
     /// Inode numbers in the order of discovery, by real device and inode.
     inodes: BTreeMap<(u64, u64), u64>,
     last_inode: u64,
@@ -75,6 +77,7 @@ impl Files {
             names: BTreeMap::new(),
             plain_folders: BTreeSet::new(),
             executed: None,
+            has_listed_modules: false,
             choice: Choice::default(),
             synthetic: None,
             inodes: BTreeMap::new(),
@@ -210,7 +213,7 @@ impl Program {
                     .for_each(|entry| entry.inode = self.files.inode(copy.stat().st_dev, entry.inode));
             }
             self.files.listings.insert(key, entries);
-            self.note_input(|| fs::read_link(folder).ok().map(Input::Listing));
+            fs::read_link(folder).into_iter().for_each(|real| self.note_listing(real));
         }
         let (mut bytes, mut next) = (Vec::new(), start);
         for Entry { name, kind, inode } in self.files.listings[&key].iter().skip(start as usize) {

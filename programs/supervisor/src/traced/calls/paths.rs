@@ -12,9 +12,10 @@ use super::Outcome;
 use crate::command::COMMANDS;
 use crate::command::Command;
 use crate::environment;
+use crate::inputs::Input;
 use crate::traced::Program;
 use crate::traced::arguments::{Address, Fd};
-use crate::traced::machine::Input;
+use crate::traced::machine::inputs::is_outside;
 use crate::traced::tracee::{PAGE_BYTES, Result};
 use crate::traced::vdso::SCRATCH;
 
@@ -82,7 +83,8 @@ impl Program {
         }
         let file = self.base_folder(base).join(self.real_path(&path)?.unwrap_or(path));
         let is_new = file.symlink_metadata().is_err();
-        let real = self.real_args(args, &[index])?;
+        let is_read = flags & libc::O_ACCMODE != libc::O_WRONLY;
+        let real = self.replace_paths(args, &[index], is_read)?;
         let result = self.execute(real)?;
         if is_new && let Ok(metadata) = file.symlink_metadata() {
             self.files.renumber(&metadata);
@@ -133,13 +135,23 @@ impl Program {
     }
 
     /// Returns the arguments with the paths at `indices` replaced by their real names.
-    pub(super) fn real_args(&mut self, mut args: [u64; 6], indices: &[usize]) -> Result<[u64; 6]> {
+    pub(super) fn real_args(&mut self, args: [u64; 6], indices: &[usize]) -> Result<[u64; 6]> {
+        self.replace_paths(args, indices, true)
+    }
+
+    fn replace_paths(&mut self, mut args: [u64; 6], indices: &[usize], is_read: bool) -> Result<[u64; 6]> {
         for (index, scratch) in indices.iter().zip(SCRATCH) {
             if args[*index] == 0 {
                 continue;
             }
             let path = self.path_at(Address(args[*index]))?;
-            if let Some(real) = self.real_path(&path)? {
+            let real = self.real_path(&path)?;
+            if is_read {
+                // A call such as `openat` has the descriptor of a folder before its path.
+                let base = if indices == [1] { Fd::of(args[0]) } else { Fd::CWD };
+                self.note_path(base, real.as_ref().unwrap_or(&path));
+            }
+            if let Some(real) = real {
                 if real.as_os_str().len() as u64 >= PAGE_BYTES {
                     return Err(Errno::ENAMETOOLONG.into());
                 }
@@ -184,12 +196,41 @@ impl Program {
         self.synthetic_file(&path).map(Some)
     }
 
-    /// Records what a program takes from outside its machine, before that has booted.
-    pub(in crate::traced) fn note_input(&self, input: impl FnOnce() -> Option<Input>) {
-        if let Some(seat) = &self.seat
-            && let Some(inputs) = &mut seat.machine.lock().inputs
+    fn note_path(&self, base: Fd, path: &Path) {
+        if path.is_absolute() {
+            self.note_input(Input::File(path.into()));
+        } else if !path.as_os_str().is_empty()
+            && let Ok(folder) = std::fs::read_link(self.base_folder(base))
         {
-            inputs.extend(input().filter(|input| input.is_outside(seat.machine.layout.root())));
+            self.note_input(Input::File(folder.join(path)));
+        }
+    }
+
+    /// Python lists the folder of its script for its first import, and has no use for the other names in it.
+    pub(super) fn note_listing(&mut self, real: PathBuf) {
+        let is_import = !self.files.has_listed_modules
+            && self.command.sources.contains(&real)
+            && self.has_interpreter_lock();
+        self.files.has_listed_modules |= is_import;
+        self.note_input(if is_import { Input::Modules(real) } else { Input::Listing(real) });
+    }
+
+    /// Records what a program takes from the real machine. A machine that has not booted also has a list of its own.
+    pub(in crate::traced) fn note_input(&self, input: Input) {
+        let Some(seat) = &self.seat else {
+            if is_outside(&input, &self.files.folder) {
+                input.note();
+            }
+            return;
+        };
+        let layout = &seat.machine.layout;
+        let is_of_machine =
+            matches!(&input, Input::File(real) | Input::Listing(real) if layout.keeper(real).is_some());
+        if is_outside(&input, layout.root()) && !is_of_machine {
+            input.note();
+            if let Some(inputs) = &mut seat.machine.lock().inputs {
+                inputs.insert(input);
+            }
         }
     }
 

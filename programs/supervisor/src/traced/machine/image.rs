@@ -61,6 +61,14 @@ impl Image {
         hasher.digest()
     }
 
+    /// Returns whether the contents of any file pass a test. Pages of zeros divide them.
+    #[must_use]
+    pub fn has_bytes(&self, test: &dyn Fn(&[u8]) -> bool) -> bool {
+        self.0
+            .iter()
+            .any(|(.., entry)| matches!(entry, Entry::File(runs, _) if runs.iter().any(|(_, run)| test(run))))
+    }
+
     /// Writes the files to a folder.
     ///
     /// # Errors

@@ -1,58 +1,86 @@
-//! What the programs of a machine take from the real one. Equal inputs give an equal disk.
+//! The present state of what programs take from the real machine. Equal inputs give an equal run.
 
 use std::ffi::OsString;
-use std::fs;
+use std::fs::{self, File};
+use std::io::Read;
 use std::os::unix::fs::MetadataExt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
+use std::time::{Duration, SystemTime};
 
-use xxhash_rust::xxh3::xxh3_64;
+use xxhash_rust::xxh3::{Xxh3, xxh3_64};
 
 use crate::command::Command;
+use crate::inputs::Input;
 use crate::traced::calls::{find_command, variables};
 
-/// Something that a program has asked for, whether or not it exists.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Input {
-    /// The kind, the permissions and the contents of a file, or the target of a link.
-    File(PathBuf),
-    /// The names in a folder.
-    Listing(PathBuf),
-    /// The file that a command's name stands for.
-    Command(PathBuf),
-    /// The variables that pass from the user, the home folder, and the current one, which stays visible in `/tmp`.
-    Environment,
+/// A larger file counts as changed whenever it has been written.
+const HASHED_BYTES_MAX: u64 = 1 << 28;
+
+pub(crate) fn stamp(input: &Input) -> u64 {
+    let found = match input {
+        Input::File(path) => {
+            let mode = path.symlink_metadata().ok().map(|file| file.mode());
+            format!("{mode:?} {:?} {:?}", contents(path), fs::read_link(path).ok())
+        }
+        Input::Listing(path) => format!("{:?}", names(path, &|entry| !entry.join("squall.lock").exists())),
+        Input::Modules(path) => {
+            let is_package = |entry: &Path| entry.is_dir() && !names(entry, &is_module).is_empty();
+            format!("{:?}", names(path, &|entry| is_module(entry) || is_package(entry)))
+        }
+        Input::Command(name, folders) => {
+            format!("{:?}", find_command(name.as_os_str(), folders, &Default::default()))
+        }
+    };
+    xxh3_64(found.as_bytes())
 }
 
-impl Input {
-    /// Returns a hash of what `command` would find now.
-    #[must_use]
-    pub fn stamp(&self, command: &Command) -> u64 {
-        let found = match self {
-            Input::File(path) => {
-                let metadata = path.symlink_metadata().ok();
-                let contents = metadata.iter().find(|file| file.is_file()).and_then(|_| fs::read(path).ok());
-                let (mode, hash) = (metadata.map(|file| file.mode()), contents.map(|bytes| xxh3_64(&bytes)));
-                format!("{mode:?} {hash:?} {:?}", fs::read_link(path).ok())
-            }
-            Input::Listing(path) => {
-                let entries = fs::read_dir(path).into_iter().flatten().flatten();
-                let mut names: Vec<OsString> = entries.map(|entry| entry.file_name()).collect();
-                names.sort();
-                format!("{names:?}")
-            }
-            Input::Command(name) => {
-                format!("{:?}", find_command(name.as_os_str(), &command.path, &Default::default()))
-            }
-            Input::Environment => {
-                format!("{:?}", (variables(command), std::env::home_dir(), std::env::current_dir().ok()))
-            }
-        };
-        xxh3_64(found.as_bytes())
-    }
+pub(crate) fn environment_stamp(command: &Command) -> u64 {
+    // The current folder stays visible in `/tmp`.
+    xxh3_64(
+        format!("{:?}", (variables(command), std::env::home_dir(), std::env::current_dir().ok())).as_bytes(),
+    )
+}
 
-    pub(in crate::traced) fn is_outside(&self, root: &Path) -> bool {
-        let (Input::File(path) | Input::Listing(path)) = self else { return true };
-        path.is_absolute()
-            && ![root, "/proc".as_ref(), "/dev".as_ref()].iter().any(|own| path.starts_with(own))
+/// Returns the time of a regular file's last change, which no program can set.
+pub(crate) fn changed_at(path: &Path) -> Option<SystemTime> {
+    let file = path.metadata().ok().filter(fs::Metadata::is_file)?;
+    Some(
+        SystemTime::UNIX_EPOCH
+            + Duration::new(file.ctime().try_into().ok()?, file.ctime_nsec().try_into().ok()?),
+    )
+}
+
+fn contents(path: &Path) -> Option<u64> {
+    let length = path.metadata().ok().filter(fs::Metadata::is_file)?.len();
+    if length > HASHED_BYTES_MAX {
+        return Some(xxh3_64(format!("{length} {:?}", changed_at(path)).as_bytes()));
     }
+    let (mut file, mut hasher, mut buffer) = (File::open(path).ok()?, Xxh3::new(), vec![0; 1 << 16]);
+    loop {
+        match file.read(&mut buffer).ok()? {
+            0 => return Some(hasher.digest()),
+            count => hasher.update(&buffer[..count]),
+        }
+    }
+}
+
+fn names(folder: &Path, counts: &dyn Fn(&Path) -> bool) -> Vec<OsString> {
+    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+    let mut names =
+        Vec::from_iter(entries.filter(|entry| counts(&entry.path())).map(|entry| entry.file_name()));
+    names.sort();
+    names
+}
+
+/// Python finds a cached module only through its source.
+fn is_module(path: &Path) -> bool {
+    let is_cached = path.parent().is_some_and(|folder| folder.ends_with("__pycache__"));
+    !is_cached && path.extension().is_some_and(|ending| ["py", "pyc", "so"].iter().any(|own| ending == *own))
+}
+
+/// Returns whether an input is part of the real machine, and not of a run, whose own files are in `root`.
+pub(in crate::traced) fn is_outside(input: &Input, root: &Path) -> bool {
+    let (Input::File(path) | Input::Listing(path) | Input::Modules(path)) = input else { return true };
+    let own = [root, "/proc".as_ref(), "/sys".as_ref(), "/dev".as_ref()];
+    path.is_absolute() && !own.iter().any(|own| path.starts_with(own))
 }

@@ -5,7 +5,7 @@
 pub(super) mod disk;
 mod image;
 mod inodes;
-mod inputs;
+pub(super) mod inputs;
 pub(super) mod interfaces;
 mod layout;
 mod mounts;
@@ -24,10 +24,10 @@ use std::time::Duration;
 use transport::{Packet, Stack};
 
 use super::calls::FOLDER;
+use crate::inputs::Input;
 use disk::Disk;
 pub use image::Image;
 pub(super) use inodes::{Inode, Key, Time, time};
-pub use inputs::Input;
 pub(super) use layout::{Layout, Place, SHADOWED, USER_ID, is_mentioned};
 pub use mounts::{Mount, MountSource};
 use network::Network;
@@ -92,7 +92,7 @@ impl Machine {
             disk: Disk::new(layout.clone())?,
             watchers: Vec::new(),
             cookie: 0,
-            inputs: Some([Input::Environment].into()),
+            inputs: Some(BTreeSet::new()),
             programs: 0,
             woken: BTreeSet::new(),
             neighbours: BTreeSet::new(),

@@ -17,9 +17,10 @@ use nix::libc;
 use super::Outcome;
 use super::paths::{FOLDER, HOME, OWN_ENTRIES, reject_shared_state};
 use crate::command::COMMANDS;
+use crate::inputs::Input;
 use crate::traced::Program;
 use crate::traced::arguments::{Address, Fd};
-use crate::traced::machine::{Input, Key, Place, Walk};
+use crate::traced::machine::{Key, Place, Walk};
 use crate::traced::tracee::{PAGE_BYTES, Result};
 use crate::traced::vdso::SCRATCH;
 pub(in crate::traced) use attributes::TimeFormat;
@@ -118,7 +119,7 @@ impl Program {
         let mut walk = self.begin_walk(base, path)?;
         let mut found = self.finish_walk(&mut walk, follows)?;
         if found.place == Place::Outside {
-            self.note_input(|| Some(Input::File(found.real.clone())));
+            self.note_input(Input::File(found.real.clone()));
         }
         if has_slash && follows && found.metadata.as_ref().is_some_and(|file| !file.is_dir()) {
             return Err(Errno::ENOTDIR.into());
@@ -267,7 +268,7 @@ impl Program {
                 return Ok(found);
             }
             if !found.metadata.as_ref().is_some_and(Metadata::is_dir) {
-                self.note_input(|| Some(Input::File(found.real.clone())));
+                self.note_input(Input::File(found.real.clone()));
                 return Err(found.metadata.map_or(Errno::ENOENT, |_| Errno::ENOTDIR).into());
             }
         }
@@ -280,7 +281,7 @@ impl Program {
     }
 
     fn follow_link(&mut self, walk: &mut Walk) -> Result<()> {
-        self.note_input(|| Some(Input::File(walk.real.clone())));
+        self.note_input(Input::File(walk.real.clone()));
         let is_real = walk.shown == walk.real;
         let target = walk.follow()?;
         // A program may be installed in the real `/tmp` or `/run`, behind a link.

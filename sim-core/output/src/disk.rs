@@ -3,8 +3,10 @@
 //! an empty file after a power loss.
 
 use std::fs::{self, File, OpenOptions};
-use std::io::{self, BufWriter, ErrorKind, Write};
+use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
+
+use crate::draft::Draft;
 
 /// File system operations, abstracted so that tests can simulate power loss.
 pub trait Disk: Send + Sync {
@@ -59,7 +61,9 @@ impl Disk for RealDisk {
     }
 
     fn create(&self, path: &Path, bytes: &[u8]) -> io::Result<()> {
-        fs::write(path, bytes)
+        let mut draft = Draft::new(path.into())?;
+        draft.fill(|out| out.write_all(bytes))?;
+        draft.keep()
     }
 
     fn append(&self, path: &Path, bytes: &[u8]) -> io::Result<usize> {
@@ -91,71 +95,31 @@ impl Disk for RealDisk {
     }
 }
 
-/// Replaces a file atomically, even across a power loss.
+/// Replaces a file atomically, even across a power loss. The caller holds the folder's lock, and has read the file:
+/// `bytes` keep all of it that counts.
 ///
 /// # Errors
 /// Any I/O error. The file is never left partly written.
 pub fn replace(disk: &dyn Disk, path: &Path, bytes: &[u8]) -> io::Result<()> {
-    replace_atomically(disk, path, |temporary| disk.create(temporary, bytes))
+    let part = part_of(path);
+    disk.create(&part, bytes)?;
+    publish(disk, &part, path)
 }
 
-/// Like `replace`, but streams the contents instead of buffering them all in memory.
-///
-/// # Errors
-/// Any I/O error. The file is never left partly written.
-pub fn replace_by(path: &Path, write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<()> {
-    replace_atomically(&RealDisk, path, |temporary| {
-        let mut out = BufWriter::new(File::create(temporary)?);
-        write(&mut out)?;
-        out.flush()
-    })
-}
-
-fn replace_atomically(
-    disk: &dyn Disk,
-    path: &Path,
-    create: impl FnOnce(&Path) -> io::Result<()>,
-) -> io::Result<()> {
-    let name =
-        path.file_name().ok_or_else(|| io::Error::new(ErrorKind::InvalidInput, "not a file's name"))?;
-    // Use a fixed temporary name, so that the next writer overwrites what a killed process left behind.
-    let temporary = path.with_file_name(format!(".{}.part", name.to_string_lossy()));
-    let written =
-        create(&temporary).and_then(|()| disk.sync(&temporary)).and_then(|()| disk.rename(&temporary, path));
-    if let Err(error) = written {
-        // Remove the partial file. If that fails too, report the original error.
-        let _ = disk.remove(&temporary);
+/// Renames the complete file `part` to `path`, or else removes it.
+pub(crate) fn publish(disk: &dyn Disk, part: &Path, path: &Path) -> io::Result<()> {
+    if let Err(error) = disk.sync(part).and_then(|()| disk.rename(part, path)) {
+        let _ = disk.remove(part);
         return Err(error);
     }
-    disk.sync_folder(&folder_of(path))
+    disk.sync_folder(folder_of(path))
 }
 
-fn folder_of(path: &Path) -> PathBuf {
-    let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty());
-    parent.unwrap_or(Path::new(".")).to_path_buf()
+/// Returns the temporary name of a file.
+pub(crate) fn part_of(path: &Path) -> PathBuf {
+    path.with_file_name(format!(".{}.part", path.file_name().unwrap_or_default().to_string_lossy()))
 }
 
-#[cfg(test)]
-mod tests {
-    use super::{Disk, RealDisk, replace, replace_by};
-
-    #[test]
-    fn only_a_missing_file_is_missing() {
-        let folder = std::env::temp_dir().join(format!("squall-disk-{}", std::process::id()));
-        std::fs::create_dir_all(&folder).expect("a folder");
-        let file = folder.join("a");
-        assert_eq!(RealDisk.read(&file).expect("nothing there"), None);
-        replace(&RealDisk, &file, b"one").expect("written");
-        assert_eq!(RealDisk.append(&file, b" two").expect("added"), 4);
-        assert_eq!(RealDisk.read(&file).expect("there"), Some(b"one two".to_vec()));
-        assert!(RealDisk.read(&folder).is_err(), "a folder is no empty file");
-        let broken = replace_by(&file, |out| out.write_all(b"half").and(Err(std::io::Error::other("full"))));
-        assert!(broken.is_err() && RealDisk.read(&file).expect("there") == Some(b"one two".to_vec()));
-        replace_by(&file, |out| out.write_all(b"three")).expect("written");
-        assert_eq!(RealDisk.read(&file).expect("there"), Some(b"three".to_vec()));
-        assert!(replace(&RealDisk, &folder, b"x").is_err());
-        let names = std::fs::read_dir(&folder).expect("the folder").count();
-        assert_eq!(names, 1, "nothing half-written is left");
-        std::fs::remove_dir_all(&folder).expect("removed");
-    }
+pub(crate) fn folder_of(path: &Path) -> &Path {
+    path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }

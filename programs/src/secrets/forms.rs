@@ -1,0 +1,126 @@
+//! The forms in which a program may show a secret value.
+
+use base64::Engine as _;
+use base64::prelude::{BASE64_STANDARD_NO_PAD, BASE64_URL_SAFE_NO_PAD};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+
+/// A shorter text also occurs by chance, so it counts only as a whole word.
+const BYTES_MIN: usize = 6;
+/// A longer text is masked only as it is.
+const ENCODED_BYTES_MAX: usize = 4096;
+/// Values that switch something on. Remedies look for the addresses.
+const PLAIN: &str = "true false debug info warn warning error trace verbose none null test testing local development \
+                     production localhost 127.0.0.1 0.0.0.0";
+/// A variable with one of these in its name holds a secret, however short or common its value is.
+const SECRET_NAMES: [&str; 8] = ["PASS", "PWD", "PIN", "SECRET", "TOKEN", "KEY", "AUTH", "CREDENTIAL"];
+/// The characters that URL encoders leave alone: those of RFC 3986, then Python's, then JavaScript's.
+const UNRESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+const IN_URLS: [&AsciiSet; 3] = [
+    UNRESERVED,
+    &UNRESERVED.remove(b'/'),
+    &UNRESERVED.remove(b'!').remove(b'*').remove(b'\'').remove(b'(').remove(b')'),
+];
+
+/// A text to search for.
+pub(super) struct Form {
+    pub(super) text: String,
+    /// The text that replaces it.
+    pub(super) reference: String,
+    pub(super) extent: Extent,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Extent {
+    Anywhere,
+    WholeWord,
+    /// The characters around it have further bits of the value.
+    Base64,
+}
+
+fn has_secret_name(name: &str) -> bool {
+    let name = name.to_uppercase();
+    SECRET_NAMES.iter().any(|part| name.contains(part))
+}
+
+/// Returns whether a value such as `1` or `debug` can be no secret.
+pub(super) fn is_plain(name: &str, value: &str) -> bool {
+    let value = value.trim();
+    let is_switch = ["true", "false"].iter().any(|word| value.eq_ignore_ascii_case(word));
+    if has_secret_name(name) {
+        return value.len() < 3 || is_switch;
+    }
+    value.len() < 4 || PLAIN.split_whitespace().any(|word| value.eq_ignore_ascii_case(word))
+}
+
+/// Returns the forms of a value, of each of its lines, and of the password in a URL, unless they occur in `public`.
+pub(super) fn of(name: &str, value: &str, public: &str) -> Vec<Form> {
+    let (value, reference) = (value.trim(), format!("${{{name}}}"));
+    // Ports and sizes are everywhere in a log.
+    let is_number = value.len() < BYTES_MIN && value.bytes().all(|byte| byte.is_ascii_digit());
+    let whole = Some(value).filter(|_| !is_number || has_secret_name(name));
+    let lines = value.lines().map(str::trim).filter(|line| line.len() >= BYTES_MIN && *line != value);
+    let mut texts =
+        Vec::from_iter(whole.into_iter().chain(lines).map(|text| (text.to_owned(), reference.clone())));
+    if let Some(password) = password_in(value).filter(|password| !is_plain("PASSWORD", password)) {
+        let decoded = percent_decode_str(password).decode_utf8_lossy().into_owned();
+        texts.extend([password.to_owned(), decoded].map(|text| (text, format!("(password in {reference})"))));
+    }
+    let mut forms = Vec::new();
+    for (text, reference) in texts.into_iter().filter(|(text, _)| !is_public(text, public)) {
+        let form = |text, extent| Form { text, reference: reference.clone(), extent };
+        if text.len() <= ENCODED_BYTES_MAX {
+            let is_new = |encoded: &String| encoded.len() >= BYTES_MIN && *encoded != text;
+            forms.extend(escaped(&text).into_iter().filter(is_new).map(|text| form(text, Extent::Anywhere)));
+            forms.extend(in_base64(&text).into_iter().filter(is_new).map(|text| form(text, Extent::Base64)));
+        }
+        let extent = if text.len() < BYTES_MIN { Extent::WholeWord } else { Extent::Anywhere };
+        forms.push(form(text, extent));
+    }
+    forms
+}
+
+fn is_public(text: &str, public: &str) -> bool {
+    if text.len() >= BYTES_MIN {
+        return public.contains(text);
+    }
+    public.split(|character: char| !character.is_alphanumeric()).any(|word| word == text)
+}
+
+fn password_in(url: &str) -> Option<&str> {
+    let (user, _) = url.split_once("://")?.1.rsplit_once('@')?;
+    Some(user.split_once(':')?.1)
+}
+
+/// Returns a text as JSON, URLs, forms and hexadecimal dumps have it.
+fn escaped(text: &str) -> Vec<String> {
+    let json = serde_json::Value::from(text).to_string();
+    let json = &json[1..json.len() - 1];
+    let ascii = json.encode_utf16().map(|unit| match u8::try_from(unit) {
+        Ok(byte) if byte.is_ascii() => char::from(byte).to_string(),
+        _ => format!("\\u{unit:04x}"),
+    });
+    let mut all = vec![json.to_owned(), json.replace('/', "\\/"), ascii.collect()];
+    for kept in IN_URLS {
+        let encoded = utf8_percent_encode(text, kept).to_string();
+        all.extend([encoded.replace("%20", "+"), encoded]);
+    }
+    let hexadecimal: String = text.bytes().map(|byte| format!("{byte:02x}")).collect();
+    all.extend([hexadecimal.to_uppercase(), hexadecimal]);
+    all.sort();
+    all.dedup();
+    all
+}
+
+/// Returns the characters of Base64 that only this text determines, for each of its three positions in a longer text.
+fn in_base64(text: &str) -> Vec<String> {
+    let mut all = Vec::new();
+    for offset in 0..3_usize {
+        let bytes = [&[0; 2][..offset], text.as_bytes()].concat();
+        let own = (8 * offset).div_ceil(6)..8 * bytes.len() / 6;
+        for engine in [BASE64_STANDARD_NO_PAD, BASE64_URL_SAFE_NO_PAD] {
+            all.extend(engine.encode(&bytes).get(own.clone()).map(String::from));
+        }
+    }
+    all.dedup();
+    all
+}

@@ -1,0 +1,45 @@
+//! Keeps the result of each trial in the study's log, so that a study resumes.
+
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use sim_core::__private::content_hash;
+
+use super::End;
+use super::trial::Case;
+
+#[derive(Serialize, Deserialize)]
+struct Entry<T> {
+    result: T,
+}
+
+impl Case<'_> {
+    /// Returns the stored answer to a question about the trial at a rate, or else runs that. A trial that reaches a limit
+    /// is not stored, because the limit may be this machine's.
+    pub(super) fn stored<T: Serialize + DeserializeOwned>(
+        &self,
+        (question, rate): (&str, f64),
+        seed: u64,
+        run: impl FnOnce() -> Result<T, End>,
+    ) -> Result<T, End> {
+        let plan = self.study.plan;
+        let Some(log) = plan.log else { return run() };
+        // The scenario, the bounds and the first seed determine the objective.
+        let objective = (
+            &plan.loaded.hash,
+            Vec::from_iter(plan.bounds.iter().map(|bound| &bound.text)),
+            plan.seeds.start,
+        );
+        let timeline = self.timeline(rate);
+        let trial = self.study.load.trial(&self.loaded, &timeline).scenario.hash();
+        let key = format!(
+            "{:016x}",
+            content_hash(&(objective, question, trial, timeline.warm_up.0, rate.to_bits()))
+        );
+        if let Some(Entry { result }) = log.found().get(&key, seed) {
+            return Ok(result);
+        }
+        let entry = Entry { result: run()? };
+        log.add(&key, seed, &entry);
+        Ok(entry.result)
+    }
+}

@@ -1,0 +1,15 @@
+//! Replaces `sharing.rs` in a build without programs. Models have no secrets.
+
+use scenarios::__private::{Outcome, ValidScenario};
+
+pub fn runs<T>(_: &ValidScenario, write: impl FnOnce() -> T) -> T {
+    write()
+}
+
+pub fn outcome(_: &ValidScenario, outcome: Outcome) -> Outcome {
+    outcome
+}
+
+pub fn run<R, T>(_: &ValidScenario, run: R, write: impl FnOnce(R) -> T) -> T {
+    write(run)
+}
