@@ -248,7 +248,10 @@ impl State {
             ));
         }
         if bin.is_some() && self.admitted.keys().any(|other| other.bin != request.bin) {
-            return Err("--bin would replace several different programs; use --allow-programs instead".into());
+            return Err(
+                "--bin would replace several different programs; if you trust them, use --allow-programs"
+                    .into(),
+            );
         }
         let variables = self.consent.variables(&request)?;
         let admitted = resolve(bin.as_ref().unwrap_or(&request.bin), &request.args, variables)?;

@@ -62,6 +62,15 @@ impl Premise {
     #[must_use]
     pub fn of(input: Input) -> Premise {
         let stamp = input.stamp();
+        Premise::stamped(input, stamp)
+    }
+
+    /// Returns a premise that never holds, for an input that has changed during the runs.
+    fn broken(input: Input) -> Premise {
+        Premise::stamped(input, 0)
+    }
+
+    fn stamped(input: Input, stamp: u64) -> Premise {
         let premise = Premise::Input(input, stamp);
         // A path need not be text.
         if serde_json::to_vec(&premise).is_ok() { premise } else { Premise::Unknown }
@@ -93,8 +102,15 @@ impl Premise {
     pub fn is_of_user(&self) -> bool {
         let is_here = |path: &Path| path.parent().is_some_and(Path::exists);
         let Premise::Input(input, _) = self else { return false };
-        matches!(with_paths(input, secrets::unmasked), Input::File(path)
-            if is_here(&path) && !path.is_dir() && !SYSTEM_FOLDERS.iter().any(|own| path.starts_with(own)))
+        let is_users = |path: &Path| !SYSTEM_FOLDERS.iter().any(|own| path.starts_with(own));
+        // The folder in which shards are merged gets their downloads.
+        let is_around = |path: &Path| std::env::current_dir().is_ok_and(|current| current.starts_with(path));
+        match with_paths(input, secrets::unmasked) {
+            Input::File(path) => is_here(&path) && !path.is_dir() && is_users(&path),
+            Input::Listing(path) => path.is_dir() && is_users(&path) && !is_around(&path),
+            Input::Modules(path) => path.is_dir() && is_users(&path),
+            Input::Command(..) => false,
+        }
     }
 
     /// Says why this does not hold.
@@ -122,9 +138,13 @@ impl Premises {
         let inputs = supervisor::inputs_after(self.inputs);
         self.inputs += inputs.len();
         let mut new = Vec::from_iter((!self.has_begun).then(|| Premise::Surroundings(surroundings())));
-        new.extend(inputs.into_iter().map(Premise::of).map(Premise::masked));
-        new.extend((!supervisor::inputs_are_steady()).then_some(Premise::Unknown));
-        (self.has_begun, self.is_unknown) = (true, new.contains(&Premise::Unknown));
+        let premise = |input: Input, of: fn(Input) -> Premise| {
+            if input.is_written() { Premise::Unknown } else { of(input).masked() }
+        };
+        new.extend(inputs.into_iter().map(|input| premise(input, Premise::of)));
+        new.extend(supervisor::changed_inputs().into_iter().map(|input| premise(input, Premise::broken)));
+        (self.has_begun, self.is_unknown) = (true, !supervisor::inputs_are_known());
+        new.extend(self.is_unknown.then_some(Premise::Unknown));
         new
     }
 }

@@ -96,17 +96,22 @@ pub fn intern(name: &str) -> &'static str {
 
 /// Converts JSON to a history's value. An object becomes a list of pairs, and a number that is no `i64` becomes text.
 pub(crate) fn to_value(json: &Json) -> Value {
+    let is_secret = |text: &str| secrets::masked_result(text) != text;
     match json {
         Json::Null => Value::Nil,
         Json::Bool(bool) => Value::Bool(*bool),
+        Json::Number(number) if secrets::are_in_use() && is_secret(&number.to_string()) => {
+            secrets::masked(&number.to_string()).as_str().into()
+        }
         Json::Number(number) => {
             number.as_i64().map_or_else(|| Value::Text(number.to_string().into()), Value::Int)
         }
         Json::String(text) => secrets::masked_result(text).as_str().into(),
         Json::Array(items) => Value::List(items.iter().map(to_value).collect()),
         Json::Object(fields) => {
-            let pair =
-                |(name, value): (&String, &Json)| Value::List(vec![name.as_str().into(), to_value(value)]);
+            let pair = |(name, value): (&String, &Json)| {
+                Value::List(vec![secrets::masked_result(name).as_str().into(), to_value(value)])
+            };
             Value::List(fields.iter().map(pair).collect())
         }
     }
@@ -151,9 +156,9 @@ impl fmt::Debug for Message {
         for service in [src, dest].iter().filter(|name| Service::named(name).is_some()) {
             write!(f, "{service}: ")?;
         }
-        f.write_str(Some(type_of(&body)).filter(|name| !name.is_empty()).unwrap_or(UNNAMED))?;
-        payload(&body)
-            .try_for_each(|(name, value)| write!(f, " {name}={}", secrets::masked(&value.to_string())))
+        let kind = Some(type_of(&body)).filter(|name| !name.is_empty()).unwrap_or(UNNAMED);
+        let fields: String = payload(&body).map(|(name, value)| format!(" {name}={value}")).collect();
+        write!(f, "{}{}", secrets::masked_result(kind), secrets::masked(&fields))
     }
 }
 

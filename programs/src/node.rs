@@ -96,7 +96,8 @@ impl ServiceHost {
         match remark {
             Some(Remark::Stale(latest)) => {
                 ctx.mark("stale answer");
-                ctx.log(format!("{dest} answers from an old state; the latest value is {latest}"));
+                let line = format!("{dest} answers from an old state; the latest value is {latest}");
+                ctx.log(crate::secrets::masked(&line));
             }
             // The clients of a register overwrite each other on purpose.
             Some(Remark::Overwrites(writer))

@@ -160,7 +160,7 @@ impl Shared {
         if name.is_empty() || name.len() > KINDS_MAX || self.kinds.len() >= KINDS_MAX {
             return UNNAMED;
         }
-        let kind = message::intern(name);
+        let kind = message::intern(&crate::secrets::masked_result(name));
         self.kinds.insert(kind);
         kind
     }

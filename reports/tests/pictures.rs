@@ -217,7 +217,7 @@ fn reports_are_written_whole_and_stale_pictures_go() {
         .map(|file| file.expect("a file").file_name().to_string_lossy().into_owned())
         .collect();
     left.sort();
-    assert_eq!(left, ["report.html", "timeline.svg"]);
+    assert_eq!(left, [".squall-files", "report.html", "timeline.svg"]);
     let (_, input) = crate::made::explorations().swap_remove(0);
     assert_eq!(write_exploration(&input, &folder).expect("a writable folder").len(), 2);
     std::fs::remove_dir_all(&folder).expect("a removable folder");

@@ -61,14 +61,14 @@ pub use crate::format::validated::ValidScenario;
 pub use crate::resolve::load;
 pub use crate::runner::caveats::Caveat;
 pub use crate::runner::determinism::{Nondeterminism, check_model};
+#[cfg(feature = "programs")]
+pub use crate::runner::driver::sharing::{for_sharing, without_quotes};
 pub use crate::runner::interrupt::interrupt_runs;
 pub use crate::runner::objectives::{goals, objectives};
 pub use crate::runner::panics::{install_hook, quietly};
 pub use crate::runner::parallel::{par_find_first, par_map, with_jobs};
 pub use crate::runner::recording::record;
 pub use crate::runner::replay::{ReplayOptions, TraceFormat, chain, numbered, write_trace};
-#[cfg(feature = "programs")]
-pub use crate::runner::sharing::{for_sharing, without_quotes};
 pub use crate::runner::{
     Outcome, PartialRun, attempt, run, run_for_summary, run_interruptible, run_with_pulse,
 };
@@ -176,7 +176,7 @@ pub mod replay {
 }
 
 pub mod shard {
-    pub use crate::shards::{merge, merge_stopped};
+    pub use crate::shards::{is_stale, merge, merge_stopped};
 }
 
 pub mod sweep {

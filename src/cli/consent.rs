@@ -19,7 +19,7 @@ pub struct ConsentArgs {
     #[arg(long, global = true)]
     allow_programs: bool,
     /// Give the program this variable, or without =VALUE your own; repeatable. Outputs have only its name
-    #[arg(long, global = true, value_name = "NAME=VALUE", value_parser = variable)]
+    #[arg(long, global = true, value_name = "NAME=VALUE", value_parser = super::variables::parse)]
     env: Vec<(String, String)>,
     /// Write the programs' logs and disks to reports and exports, even if they may hold secret values
     #[arg(long, global = true)]
@@ -51,17 +51,6 @@ pub(super) fn show_where_needed(command: Command) -> Command {
     })
 }
 
-fn variable(text: &str) -> Result<(String, String), String> {
-    match text.split_once('=') {
-        _ if text.is_empty() || text.starts_with('=') => Err("use NAME=VALUE, as in LOG=debug".into()),
-        Some((name, value)) => Ok((name.into(), value.into())),
-        None => {
-            let own = std::env::var_os(text).and_then(|value| value.into_string().ok());
-            Ok((text.into(), own.ok_or(format!("your shell has no such variable; use {text}=VALUE"))?))
-        }
-    }
-}
-
 impl ConsentArgs {
     pub fn grant(self) {
         let mut consent = Consent::new(self.bin, self.allow_programs);
@@ -91,16 +80,4 @@ pub fn arguments() -> Vec<String> {
     let variables = env.iter().map(|(name, value)| format!("--env={name}={value}"));
     let program = bin.map(|bin| format!("--bin={bin}"));
     program.into_iter().chain(is_trusted.then(|| "--allow-programs".into())).chain(variables).collect()
-}
-
-/// Returns a command's words without the values of `--env`. Its process then takes them from its own environment.
-pub fn without_values(words: &[String]) -> Vec<String> {
-    let name = |variable: &str| variable.split('=').next().unwrap_or_default().to_owned();
-    let previous = [None].into_iter().chain(words.iter().map(Some));
-    let shortened = |(word, previous): (&String, Option<&String>)| match word.strip_prefix("--env=") {
-        Some(variable) => format!("--env={}", name(variable)),
-        None if previous.is_some_and(|option| option == "--env") => name(word),
-        None => word.clone(),
-    };
-    words.iter().zip(previous).map(shortened).collect()
 }

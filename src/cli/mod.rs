@@ -16,6 +16,8 @@ pub(crate) mod memory_guard;
 pub(crate) mod notes;
 pub(crate) mod signals;
 pub(crate) mod usage_errors;
+#[cfg(feature = "programs")]
+pub(crate) mod variables;
 
 use clap::{Parser, Subcommand};
 pub(crate) use help::grammar;

@@ -1,6 +1,7 @@
 //! Improves command-line error messages: points out Unicode look-alike characters in arguments, and shortens long
 //! quoted arguments.
 
+use std::ffi::OsString;
 use std::path::Path;
 
 use clap::FromArgMatches as _;
@@ -11,9 +12,8 @@ use crate::cli::{Cli, grammar};
 /// Parses the process's arguments. Prints help, the version or a usage error and exits, as clap does.
 pub fn parse() -> Cli {
     error_document::enable_if_requested(grammar);
-    // The shells of Windows leave wildcards to the program.
-    let parsed = grammar()
-        .try_get_matches_from(wild::args_os())
+    let parsed = checked_words()
+        .and_then(|words| grammar().try_get_matches_from(words))
         .and_then(|mut matches| Cli::from_arg_matches_mut(&mut matches));
     parsed.unwrap_or_else(|error| {
         let text = error.render().to_string();
@@ -26,6 +26,15 @@ pub fn parse() -> Cli {
         say!("{message}");
         std::process::exit(error.exit_code())
     })
+}
+
+fn checked_words() -> Result<Vec<OsString>, clap::Error> {
+    // The shells of Windows leave wildcards to the program.
+    let words = Vec::from_iter(wild::args_os());
+    #[cfg(feature = "programs")]
+    super::variables::check(&words)
+        .map_err(|slip| clap::Error::raw(clap::error::ErrorKind::ValueValidation, format!("{slip}\n")))?;
+    Ok(words)
 }
 
 /// Prints the JSON document of a usage error, if `--json` was given. `text` is the error's rendered form.

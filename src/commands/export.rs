@@ -143,7 +143,7 @@ pub fn export(args: &ExportArgs) -> Result<ExitCode, CliError> {
     let file = out_dir::target::check(args.out.as_deref(), output::Kind::Export)?;
     let mut notes = Vec::new();
     let mut write = |out: &mut dyn Write| {
-        notes = sharing::runs(&capsule.loaded, || match target {
+        notes = sharing::runs(|| match target {
             Target::Whole(format) => export::write(&capsule.loaded, seed, window, format, out),
             Target::Sampled(format) => {
                 export::write_sampled(&capsule.loaded, seed, window, (format, args.step), out)

@@ -37,7 +37,7 @@ use scenarios::program;
 use crate::cli::error::{self, CliError};
 use crate::cli::error_document::{self, ErrorDetails};
 use crate::cli::{Command, usage_errors};
-use crate::out_dir::deferred_errors;
+use crate::out_dir::{deferred_errors, target};
 use crate::terminal::dev_build;
 
 /// Parses this process's arguments and runs the command. Add custom models with [`add!`](crate::add) first.
@@ -71,6 +71,7 @@ fn run_command() -> ExitCode {
         command.complete_overrides()?;
         if command.is_campaign() { dev_build::with_hint(|| dispatch(command)) } else { dispatch(command) }
     });
+    target::report_copies();
     let lacks_files = deferred_errors::report();
     let code = match result {
         Ok(Ok(_)) if lacks_files => ExitCode::from(2),

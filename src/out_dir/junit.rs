@@ -57,5 +57,5 @@ pub fn write(file: &Target, suites: &[TestSuite]) -> Result<(), CliError> {
         }
         "\n"
     };
-    super::target::write(file, &markup::finish(document))
+    Ok(file.write(&markup::finish(document))?)
 }

@@ -302,7 +302,7 @@ fn record_again(stored: &StoredRun, dir: &Path) -> Option<(Recorded, ValidScenar
         let outcome = sharing::outcome(&capsule.loaded, outcome);
         Recorded::of(&capsule.loaded, (&outcome, observations.recording), None, true)
     };
-    Some((sharing::runs(&capsule.loaded, record)?, capsule.loaded))
+    Some((sharing::runs(record)?, capsule.loaded))
 }
 
 /// Writes slides for the run stored in `dir`.

@@ -2,7 +2,7 @@
 
 use scenarios::__private::{Outcome, ValidScenario};
 
-pub fn runs<T>(_: &ValidScenario, write: impl FnOnce() -> T) -> T {
+pub fn runs<T>(write: impl FnOnce() -> T) -> T {
     write()
 }
 

@@ -16,9 +16,9 @@ pub fn omission() -> Option<&'static str> {
 }
 
 /// Calls `write`, whose runs then have no logs.
-pub fn runs<T>(loaded: &ValidScenario, write: impl FnOnce() -> T) -> T {
+pub fn runs<T>(write: impl FnOnce() -> T) -> T {
     omission();
-    for_sharing(loaded, write)
+    for_sharing(write)
 }
 
 /// Returns an outcome that quotes no logs.
@@ -33,5 +33,5 @@ pub fn run<T>(
     write: impl FnOnce((Outcome, Observations)) -> T,
 ) -> T {
     let observations = if omission().is_some() { Observations::default() } else { observations };
-    runs(loaded, || write((self::outcome(loaded, outcome), observations)))
+    runs(|| write((self::outcome(loaded, outcome), observations)))
 }

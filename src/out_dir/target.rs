@@ -11,11 +11,13 @@ pub fn check(path: Option<&Path>, kind: Kind) -> Result<Option<Target>, CliError
     Ok(path.map(|path| Target::check(path, kind)).transpose()?)
 }
 
-/// Writes a text, and names the copy if the old file needed one.
-pub fn write(target: &Target, text: &str) -> Result<(), CliError> {
-    if let Some(copy) = target.write(text)? {
-        let (path, copy) = (target.path().display(), copy.display());
-        say!("squall: {path} had no checksum that would show an edit, so {copy} keeps its old text");
+/// Names the copies of old outputs that this command has made.
+pub fn report_copies() {
+    let copies = Vec::from_iter(output::take_copies().iter().map(|copy| copy.display().to_string()));
+    if !copies.is_empty() {
+        say!(
+            "squall: old outputs had no checksum that would show an edit, so they stay as {}",
+            copies.join(", ")
+        );
     }
-    Ok(())
 }

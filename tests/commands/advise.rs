@@ -59,7 +59,7 @@ fn a_starter_file_leads_to_an_answer_and_to_a_comparison() {
     std::fs::write(&edited, &text).expect("a scenario");
     let refused = again();
     assert_eq!((code(&refused), out(&refused)), (2, out(&found)));
-    assert!(err(&refused).contains("raft-3.ron: this file exists"), "{}", err(&refused));
+    assert!(err(&refused).contains("raft-3.ron: this file has been edited"), "{}", err(&refused));
     assert_eq!(std::fs::read_to_string(&edited).expect("a scenario"), text);
 }
 

@@ -55,7 +55,7 @@ fn a_capsule_replaces_no_other_file() {
     std::fs::write(&file, "// mine").expect("a file");
     let output = squall(&["shrink", "raft/local-reads", "-o", &file.display().to_string()]);
     assert_eq!(code(&output), 2);
-    assert!(err(&output).contains("not a capsule"), "{}", err(&output));
+    assert!(err(&output).contains("did not write this file"), "{}", err(&output));
     assert_eq!(std::fs::read_to_string(&file).expect("it is there"), "// mine");
     let nowhere = dir.join("nowhere").join("x.capsule").display().to_string();
     assert!(err(&squall(&["shrink", "raft/local-reads", "-o", &nowhere])).contains("no such folder"));

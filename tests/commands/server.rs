@@ -152,7 +152,7 @@ fn a_site_needs_an_engine_and_overwrites_only_itself() {
     let dir = folder("site");
     let (home, arguments) = (dir.join("index.html"), ["play", "--site", dir.to_str().expect("a path")]);
     std::fs::write(&home, "mine").expect("a file");
-    assert!(String::from_utf8_lossy(&squall(&arguments).stderr).contains("would overwrite"));
+    assert!(String::from_utf8_lossy(&squall(&arguments).stderr).contains("did not write this file"));
     assert_eq!(std::fs::read_to_string(&home).expect("the file"), "mine");
     std::fs::remove_file(&home).expect("the file");
     let has_engine = reports::__private::has_engine(scenarios::build());

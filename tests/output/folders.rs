@@ -164,7 +164,7 @@ fn other_peoples_files_stay() {
         std::fs::write(dir.join(log), "my notes\n").expect("written");
         let output = into(arguments, &dir);
         assert_eq!(code(&output), 2, "{}", err(&output));
-        assert!(err(&output).contains("choose another --out"), "{}", err(&output));
+        assert!(err(&output).contains("did not write this file"), "{}", err(&output));
         assert_eq!(lines(&dir.join(log)), ["my notes"]);
         let dir = folder(&format!("unreadable-{number}"));
         std::fs::create_dir(dir.join(log)).expect("a folder in its place");
@@ -250,7 +250,7 @@ fn a_reader_that_has_gone_changes_neither_files_nor_exit_code() {
 }
 
 #[test]
-fn a_result_that_cannot_be_written_is_printed() {
+fn a_result_that_cannot_be_written_is_refused_before_the_first_run() {
     for (document, arguments) in [("explore.json", EXPLORE), ("compare.json", COMPARE), ("sweep.json", SWEEP)]
     {
         let dir = folder(&format!("unwritable-{document}"));
@@ -258,7 +258,7 @@ fn a_result_that_cannot_be_written_is_printed() {
         let output = into(arguments, &dir);
         assert_eq!(code(&output), 2, "{document}");
         assert!(err(&output).contains(document), "{}", err(&output));
-        assert!(out(&output).contains("messages"), "{document}: {}", out(&output));
+        assert_eq!((out(&output).as_str(), std::fs::read_dir(&dir).expect("a folder").count()), ("", 1));
     }
 }
 

@@ -75,14 +75,13 @@ fn a_bad_history_is_an_error_beside_the_other_verdicts() {
 }
 
 #[test]
-fn a_write_error_is_the_document_only_without_a_result() {
+fn a_target_that_cannot_be_written_is_the_document() {
     let file = folder("json-unwritten").join("in-the-way");
     std::fs::write(&file, "mine").expect("a file");
     let file = file.display().to_string();
     let explore = ["explore", "solo/restart", "--seeds", "2", "--out", &file];
     assert_eq!(error_of(&[&explore[..], &["--shard", "0/2"]].concat())["file"], file);
-    let output = squall(&[&explore[..], &["--json"]].concat());
-    assert!(code(&output) == 2 && common::json(&output).get("error").is_none(), "{}", out(&output));
+    assert_eq!(error_of(&explore)["file"], file);
 }
 
 #[test]

@@ -115,7 +115,7 @@ fn a_hunt_and_its_merged_shards_list_every_run() {
 }
 
 #[test]
-fn a_table_of_the_user_stays_and_costs_no_other_file() {
+fn an_edited_table_stays_and_stops_the_command_before_its_first_run() {
     for (name, command, other) in [
         ("runs.csv", &["explore", "--seeds", "2"][..], "explore.json"),
         ("timeseries.csv", &["run"], "report.html"),
@@ -127,11 +127,11 @@ fn a_table_of_the_user_stays_and_costs_no_other_file() {
         std::fs::remove_file(dir.join(other)).expect("removed");
         let output = into(&dir, &arguments);
         assert!(
-            code(&output) == 2 && err(&output).contains(&format!("{name}: squall did not write")),
+            code(&output) == 2 && err(&output).contains(&format!("{name}: this file has been edited")),
             "{}",
             err(&output)
         );
         assert_eq!(std::fs::read_to_string(dir.join(name)).expect("text"), "time_s,seed,verdict\n");
-        assert!(dir.join(other).exists());
+        assert!(!dir.join(other).exists());
     }
 }

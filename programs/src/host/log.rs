@@ -20,7 +20,7 @@ pub(crate) const NOTE: &str = "squall: ";
 const LAST_LINES: usize = 12;
 const REPORT_LINES: usize = 40;
 /// Maximum number of characters in a line of the log.
-pub(super) const LINE_MAX: usize = 2000;
+const LINE_MAX: usize = 2000;
 /// Maximum length of a state line that takes several steps.
 const STATE_BYTES_MAX: usize = 16 << 20;
 /// Number of bytes that the log shows of a file.
@@ -62,13 +62,14 @@ impl Log {
     }
 
     pub(super) fn push(&mut self, line: &str, ctx: Ctx<'_, '_>) {
-        let line = shortened(&secrets::masked(line.trim_end()), LINE_MAX);
+        let raw = line.trim_end();
+        let line = shortened(&secrets::masked(raw), LINE_MAX);
         if let Some((_, lines)) = &mut self.report {
             lines.extend((lines.len() < REPORT_LINES).then(|| line.clone()));
-        } else if let Some(tool) = report_of(&line) {
-            self.report = Some((tool.into(), vec![line.clone()]));
+        } else if let Some(tool) = report_of(raw) {
+            self.report = Some((secrets::masked(tool), vec![line.clone()]));
             ctx.arm(Timer::Report, REPORT_TIME);
-        } else if is_of_traceback(&line) && self.traceback_at.replace(ctx.now()) != Some(ctx.now()) {
+        } else if is_of_traceback(raw) && self.traceback_at.replace(ctx.now()) != Some(ctx.now()) {
             ctx.mark(Sign::Traceback.mark());
         }
         if self.exceptions.1 != ctx.now() {
@@ -84,8 +85,8 @@ impl Log {
         if self.last_lines.len() == LAST_LINES {
             self.last_lines.pop_front();
         }
-        self.last_lines.push_back(line.clone());
-        write(line, ctx);
+        self.last_lines.push_back(line);
+        write(raw, ctx);
     }
 
     /// Returns the message of an exception that may have ended the program at `end`. It has survived an earlier one.
@@ -127,12 +128,12 @@ pub(super) fn list_files(folder: &Path, ctx: Ctx<'_, '_>) {
     }));
     files.sort();
     let files = if files.is_empty() { "no file".into() } else { files.join(", ") };
-    write(format!("{NOTE}its folder has {}", shortened(&secrets::masked(&files), LINE_MAX)), ctx);
+    write(&format!("{NOTE}its folder has {files}"), ctx);
 }
 
-/// Logs a masked line that has a program's text.
-pub(super) fn write(line: String, ctx: Ctx<'_, '_>) {
-    if let Some(line) = secrets::loggable(line) {
+/// Logs a line that has a program's text.
+pub(super) fn write(line: &str, ctx: Ctx<'_, '_>) {
+    if let Some(line) = secrets::loggable(line, LINE_MAX) {
         ctx.log(line);
     }
 }

@@ -345,7 +345,7 @@ impl Host {
 /// Marks a reply that does not help its client, and quotes it in the log.
 fn note(sign: Sign, remark: &str, line: &str, ctx: Ctx<'_, '_>) {
     ctx.mark(sign.mark());
-    log::write(format!("{NOTE}{remark}: {}", shortened(&secrets::masked(line.trim()), log::LINE_MAX)), ctx);
+    log::write(&format!("{NOTE}{remark}: {}", line.trim()), ctx);
 }
 
 fn clocks(ctx: Ctx<'_, '_>) -> Clocks {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use aho_corasick::AhoCorasick;
+use aho_corasick::{AhoCorasick, AhoCorasickKind};
 
 use super::forms::{self, Extent, Form};
 
@@ -29,7 +29,9 @@ impl Mask {
                 self.forms.extend(forms::of(name, value, public));
             }
         }
-        let searcher = AhoCorasick::new(self.forms.iter().map(|form| &form.text));
+        // The default, a DFA, takes quadratic time to build for a value that repeats itself.
+        let texts = self.forms.iter().map(|form| &form.text);
+        let searcher = AhoCorasick::builder().kind(Some(AhoCorasickKind::ContiguousNFA)).build(texts);
         self.searcher = Some(searcher.expect("the values are far below the searcher's limit of 2 GB"));
     }
 
@@ -94,7 +96,8 @@ mod tests {
             ("PASSWORD", "Zq8/vX+p@ss w0rd"),
             ("CODE", "k7x2q"),
             ("PIN", "4821"),
-            ("PORT", "8000"),
+            ("CREDENTIALS", r#"{"user": "orders-api", "password": "correcthorse"}"#),
+            ("DB_PASSWORD", "Fk9zebra'Qu\"iltä"),
             ("URL", "x://me:p%40ssword@db"),
             ("HOST", "orders"),
             ("WORKLOAD", "echo"),
@@ -116,7 +119,10 @@ mod tests {
             ("6b37783271", "${CODE}"),
             ("code k7x2q, pin 4821, not 14821", "code ${CODE}, pin ${PIN}, not 14821"),
             ("p@ssword", "(password in ${URL})"),
-            ("orders listens on 8000", "orders listens on 8000"),
+            ("orders-api tried correcthorse", "orders-api tried (part of ${CREDENTIALS})"),
+            ("'Fk9zebra\\'Qu\"iltä'", "'${DB_PASSWORD}'"),
+            ("Fk9zebra&#39;Qu", "(part of ${DB_PASSWORD})&#39;Qu"),
+            ("orders listens", "orders listens"),
         ] {
             assert_eq!(mask().replace(text, false), expected);
         }

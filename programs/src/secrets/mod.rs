@@ -6,12 +6,16 @@
 mod forms;
 mod mask;
 
+use std::cell::RefCell;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{LazyLock, PoisonError, RwLock, RwLockReadGuard};
 
 use sim_core::__private::log_matches;
 
+use crate::diagnosis::shortened;
 use mask::Mask;
+
+pub use forms::{is_distinctive, is_plain};
 
 /// Says why a file has no logs, and how to get them.
 pub const LOGS_LEFT_OUT: &str =
@@ -20,8 +24,13 @@ pub const LOGS_LEFT_OUT: &str =
 static MASK: LazyLock<RwLock<Mask>> = LazyLock::new(RwLock::default);
 static ARE_IN_USE: AtomicBool = AtomicBool::new(false);
 static INCLUDES_LOGS: AtomicBool = AtomicBool::new(false);
-/// Set during [`without_logs`], to the patterns of the scenario's triggers.
-static AWAITED: RwLock<Option<Vec<String>>> = RwLock::new(None);
+/// Set during [`without_logs`].
+static HIDES_LOGS: AtomicBool = AtomicBool::new(false);
+
+thread_local! {
+    /// The patterns of the lines that trigger the faults of this thread's run.
+    static AWAITED: RefCell<Vec<String>> = const { RefCell::new(Vec::new()) };
+}
 
 fn mask() -> RwLockReadGuard<'static, Mask> {
     MASK.read().unwrap_or_else(PoisonError::into_inner)
@@ -87,27 +96,43 @@ pub fn forbid_sharing_logs() -> bool {
     are_in_use() && !INCLUDES_LOGS.load(Relaxed)
 }
 
-/// Makes runs that show no logs and no contents of packets, but have the usual events. `awaited` has the patterns of
-/// the lines that trigger faults.
-pub fn without_logs<T>(awaited: Vec<String>, run: impl FnOnce() -> T) -> T {
-    let swap = |new| std::mem::replace(&mut *AWAITED.write().unwrap_or_else(PoisonError::into_inner), new);
-    let before = swap(Some(awaited));
+/// Makes runs that show no logs and no contents of packets, but have the usual events.
+pub fn without_logs<T>(run: impl FnOnce() -> T) -> T {
+    let before = HIDES_LOGS.swap(true, Relaxed);
     let result = run();
-    swap(before);
+    HIDES_LOGS.store(before, Relaxed);
     result
 }
 
 /// Returns false during [`without_logs`].
 #[must_use]
 pub fn shows_logs() -> bool {
-    !are_in_use() || AWAITED.read().unwrap_or_else(PoisonError::into_inner).is_none()
+    !are_in_use() || !HIDES_LOGS.load(Relaxed)
 }
 
-/// Returns the part of a masked line that a run may log. Without logs, that is the patterns of triggers that it matches.
+/// Declares the patterns of the lines that trigger the faults of this thread's next run.
+pub fn await_logs<'p>(patterns: impl Iterator<Item = &'p str>) {
+    if are_in_use() {
+        AWAITED.set(patterns.map(String::from).collect());
+    }
+}
+
+/// Returns what a run may log for a program's line. It triggers the same faults as that line: if the mask would hide
+/// an awaited pattern, or there are no logs, the pattern itself is logged.
 #[must_use]
-pub fn loggable(line: String) -> Option<String> {
-    let awaited = AWAITED.read().unwrap_or_else(PoisonError::into_inner);
-    let Some(awaited) = awaited.as_ref() else { return Some(line) };
-    let matched = Vec::from_iter(awaited.iter().filter(|pattern| log_matches(&line, pattern)).cloned());
-    (!matched.is_empty()).then(|| matched.join(" … "))
+pub fn loggable(line: &str, chars_max: usize) -> Option<String> {
+    let raw = shortened(line, chars_max);
+    if !are_in_use() {
+        return Some(raw);
+    }
+    AWAITED.with_borrow(|awaited| {
+        let matched = |line: &str| {
+            Vec::from_iter(awaited.iter().map(String::as_str).filter(|pattern| log_matches(line, pattern)))
+        };
+        let patterns = matched(&raw);
+        let shown = shows_logs().then(|| shortened(&masked(line), chars_max));
+        let with_patterns = shown.iter().map(|shown| format!("{shown} … {}", patterns.join(" … ")));
+        let faithful = shown.clone().into_iter().chain(with_patterns).find(|line| matched(line) == patterns);
+        faithful.or_else(|| (!patterns.is_empty()).then(|| patterns.join(" … ")))
+    })
 }

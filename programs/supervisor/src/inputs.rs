@@ -27,12 +27,22 @@ pub enum Input {
 #[derive(Default)]
 struct Collected {
     known: BTreeSet<Input>,
-    /// Each with the time of its first use.
-    in_order: Vec<(Input, SystemTime)>,
+    in_order: Vec<FirstUse>,
+    /// The files that a program has opened for writing.
+    written: BTreeSet<Input>,
+}
+
+#[derive(Clone)]
+struct FirstUse {
+    input: Input,
+    at: SystemTime,
+    /// See [`Input::outline`].
+    outline: u64,
 }
 
 fn collected() -> MutexGuard<'static, Collected> {
-    static ALL: Mutex<Collected> = Mutex::new(Collected { known: BTreeSet::new(), in_order: Vec::new() });
+    static ALL: Mutex<Collected> =
+        Mutex::new(Collected { known: BTreeSet::new(), in_order: Vec::new(), written: BTreeSet::new() });
     ALL.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -49,26 +59,58 @@ impl Input {
         let mut all = collected();
         if all.known.len() < INPUTS_MAX && !all.known.contains(self) {
             all.known.insert(self.clone());
-            all.in_order.push((self.clone(), SystemTime::now()));
+            all.in_order.push(FirstUse {
+                input: self.clone(),
+                at: SystemTime::now(),
+                outline: self.outline(),
+            });
         }
+    }
+
+    /// Declares that a program writes this file.
+    pub(crate) fn note_written(self) {
+        let mut all = collected();
+        if all.written.len() < INPUTS_MAX {
+            all.written.insert(self);
+        }
+    }
+
+    /// Returns whether a program has written this file, so that no run may find it as another did.
+    #[must_use]
+    pub fn is_written(&self) -> bool {
+        collected().written.contains(self)
+    }
+
+    /// Returns a stamp that reads no contents. For a file, it says only whether it exists.
+    fn outline(&self) -> u64 {
+        if let Input::File(path) = self { path.exists().into() } else { self.stamp() }
     }
 }
 
 /// Returns the inputs after the first `count`, in the order of their first use.
 #[must_use]
 pub fn inputs_after(count: usize) -> Vec<Input> {
-    collected().in_order.iter().skip(count).map(|(input, _)| input.clone()).collect()
+    collected().in_order.iter().skip(count).map(|first| first.input.clone()).collect()
 }
 
-/// Returns whether all inputs are known, and no file among them has changed since its first use.
+/// Returns whether the inputs are all that the programs have taken.
 #[must_use]
-pub fn inputs_are_steady() -> bool {
-    let all = collected().in_order.clone();
-    let has_changed = |(input, used): &(Input, SystemTime)| match input {
-        Input::File(path) => traced::changed_at(path).is_some_and(|changed| changed >= *used),
-        Input::Listing(_) | Input::Modules(_) | Input::Command(..) => false,
-    };
-    crate::virtual_time().is_ok() && all.len() < INPUTS_MAX && !all.iter().any(has_changed)
+pub fn inputs_are_known() -> bool {
+    crate::virtual_time().is_ok() && collected().in_order.len() < INPUTS_MAX
+}
+
+/// Returns the inputs that have changed since their first use.
+#[must_use]
+pub fn changed_inputs() -> Vec<Input> {
+    let mut all = collected().in_order.clone();
+    all.retain(|FirstUse { input, at, outline }| match input {
+        Input::File(path) => match traced::changed_at(path) {
+            Some(changed) => changed >= *at || *outline == 0,
+            None => input.outline() != *outline,
+        },
+        _ => input.outline() != *outline,
+    });
+    all.into_iter().map(|first| first.input).collect()
 }
 
 /// Returns a hash of the variables that `command` gets, the home folder, and the current one.

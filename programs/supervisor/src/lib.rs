@@ -35,7 +35,7 @@ pub use executable::SpawnError;
 pub use executable::is_program;
 pub use forks::forking;
 #[doc(hidden)]
-pub use inputs::{Input, environment_stamp, inputs_after, inputs_are_steady};
+pub use inputs::{Input, changed_inputs, environment_stamp, inputs_after, inputs_are_known};
 #[doc(hidden)]
 pub use inspection::{Connection, CoreWriter, Inspection, Stopped, Visitor};
 pub use process::Process;

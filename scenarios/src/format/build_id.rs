@@ -54,8 +54,12 @@ pub fn program() -> &'static str {
         let bin =
             consent.bin.as_deref().map(|bin| format!(" --bin {}", crate::format::escape::file_argument(bin)));
         let trust = if consent.needs_trust() { " --allow-programs" } else { "" };
-        let option = |name: &String| format!(" --env {}", crate::format::escape::quoted(name));
-        let env: String = consent.env.keys().map(option).collect();
+        let option = |(name, value): (&String, &String)| {
+            let is_plain = programs::__private::secrets::is_plain(name, value);
+            let argument = if is_plain { format!("{name}={value}") } else { name.clone() };
+            format!(" --env {}", crate::format::escape::quoted(&argument))
+        };
+        let env: String = consent.env.iter().map(option).collect();
         return programs::intern(&format!("{name}{trust}{}{env}", bin.unwrap_or_default()));
     }
     name

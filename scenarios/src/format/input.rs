@@ -39,6 +39,10 @@ pub fn read(name: &str) -> io::Result<String> {
         return Ok(text.clone());
     }
     let path = Path::new(name);
+    if is_dotenv(path) {
+        // An error in its syntax would quote a line.
+        return Err(io::Error::other("this is a file of variables, which only a server's scenario reads"));
+    }
     if name != STDIN && (path.is_file() || !path.exists()) {
         return files::read(path);
     }
@@ -46,6 +50,13 @@ pub fn read(name: &str) -> io::Result<String> {
     let mut piped = PIPED.lock().unwrap_or_else(PoisonError::into_inner);
     let text = piped.entry(name.into()).or_insert_with(once).as_ref();
     text.cloned().map_err(|reason| io::Error::new(reason.kind(), reason.to_string()))
+}
+
+/// Returns whether a file has a name such as `.env`, `.env.local` or `prod.env`.
+fn is_dotenv(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    let is_scenario = [".yaml", ".yml", ".json", ".ron"].iter().any(|ending| name.ends_with(ending));
+    path.is_file() && (name.ends_with(".env") || name.starts_with(".env.") && !is_scenario)
 }
 
 fn standard_input() -> io::Result<String> {

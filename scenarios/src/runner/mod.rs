@@ -24,8 +24,6 @@ pub(crate) mod probe;
 pub(crate) mod recording;
 pub(crate) mod replay;
 pub(crate) mod runtime;
-#[cfg(feature = "programs")]
-pub(crate) mod sharing;
 mod truncated_run;
 pub(crate) mod verdicts;
 

@@ -23,6 +23,8 @@ pub(super) fn host(
     is_observed: bool,
     work: &mut dyn FnMut(),
 ) {
+    #[cfg(feature = "programs")]
+    programs::__private::secrets::await_logs(scenario.faults.iter().flat_map(awaited_logs));
     let Some(runtime) = model.capabilities().runtime else { return work() };
     // The nodes format their logs only for an observer.
     let is_observed = is_observed || scenario.faults.iter().any(waits_for_log);
@@ -46,7 +48,7 @@ fn waits_for_log(fault: &PlannedFault) -> bool {
 }
 
 /// Returns the patterns of the lines that begin or end a fault.
-pub(super) fn awaited_logs(fault: &PlannedFault) -> impl Iterator<Item = &str> {
+fn awaited_logs(fault: &PlannedFault) -> impl Iterator<Item = &str> {
     let events = match &fault.when {
         Trigger::On { event, .. } => std::slice::from_ref(event),
         Trigger::InOrder { events, .. } => events,

@@ -136,6 +136,14 @@ pub fn merge(dirs: &[PathBuf]) -> Result<Merged, ScenarioError> {
     Ok(Merged { found, log: log_of(&first.job), lines: collector.lines, recipe })
 }
 
+/// Returns whether a file that the runs of a finished shard have read has changed.
+#[must_use]
+pub fn is_stale(dir: &Path) -> bool {
+    let folder = Folder::to_read(dir);
+    let premises = manifest(dir, &folder).and_then(|own| PremiseFile::read(&folder, log_of(&own.job)));
+    premises.is_ok_and(|premises| premises.failure_of_shard().is_some())
+}
+
 fn log_of(job: &Job) -> &'static str {
     match job {
         Job { hunt: true, .. } => HUNTS,

@@ -8,4 +8,4 @@ pub(crate) mod manifest;
 pub(crate) mod merge;
 
 pub use manifest::{MANIFEST, Manifest};
-pub use merge::{Merged, MergedResult, merge, merge_stopped};
+pub use merge::{Merged, MergedResult, is_stale, merge, merge_stopped};

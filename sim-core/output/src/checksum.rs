@@ -46,27 +46,27 @@ pub(crate) fn of(path: &Path) -> io::Result<String> {
 }
 
 /// The extended attribute that holds the checksum of a file whose format has no comments.
-#[cfg(target_os = "linux")]
+#[cfg(any(target_os = "linux", target_os = "macos"))]
 const ATTRIBUTE: &str = "user.squall.checksum";
 
 /// Stores a checksum with a file, if its file system has extended attributes.
-#[cfg(target_os = "linux")]
+#[cfg(any(target_os = "linux", target_os = "macos"))]
 pub(crate) fn attach(file: &File, checksum: &str) {
     let _ = rustix::fs::fsetxattr(file, ATTRIBUTE, checksum.as_bytes(), rustix::fs::XattrFlags::empty());
 }
 
 /// Returns the checksum that [`attach`] has stored.
-#[cfg(target_os = "linux")]
+#[cfg(any(target_os = "linux", target_os = "macos"))]
 pub(crate) fn attached(path: &Path) -> Option<String> {
     let mut value = [0; 64];
     let length = rustix::fs::getxattr(path, ATTRIBUTE, &mut value[..]).ok()?;
     String::from_utf8(value[..length].into()).ok()
 }
 
-#[cfg(not(target_os = "linux"))]
+#[cfg(not(any(target_os = "linux", target_os = "macos")))]
 pub(crate) fn attach(_: &File, _: &str) {}
 
-#[cfg(not(target_os = "linux"))]
+#[cfg(not(any(target_os = "linux", target_os = "macos")))]
 pub(crate) fn attached(_: &Path) -> Option<String> {
     None
 }

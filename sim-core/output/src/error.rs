@@ -20,11 +20,13 @@ pub enum Reason {
     #[error("this file is an input of the command; choose another path for the output")]
     Input,
     #[error(
-        "squall did not write this file as this output, and would overwrite it; move it, or choose another path"
+        "squall did not write this file, or it is an output of another kind; move it, or choose another path"
     )]
     Foreign,
     #[error("this file has been edited since squall wrote it; move it, or choose another path")]
     Edited,
+    #[error("this file belongs to the results of --out in its folder; choose another path")]
+    OfFolder,
     #[error("this file exists; choose another name")]
     Exists,
     #[error("this file is read-only; choose another path")]

@@ -1,5 +1,6 @@
 //! Writes the files of an output folder. Its ledger says which of them Squall may replace or remove.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -9,7 +10,7 @@ use crate::draft::Draft;
 use crate::error::{Error, Reason};
 use crate::ledger::{self, Ledger, TREES};
 use crate::target::{followed, has_contents};
-use crate::{LEDGER, checksum, lock};
+use crate::{LEDGER, checksum, copies, lock};
 
 /// Creates a folder and any missing parents.
 ///
@@ -35,7 +36,7 @@ pub fn check(dir: &Path, is_output: &dyn Fn(&str) -> bool) -> Result<(), Error> 
         let checked = match name.split_once('/') {
             // A user's file can stay beside the outputs of a tree.
             Some((tree, _)) if is_output(tree) && (ledger.lists(&name) || is_output(&name)) => {
-                check_in_tree(&ledger, &name, &dir.join(&name))
+                check_in_tree(&ledger, &name, &dir.join(&name)).map(drop)
             }
             Some(_) => continue,
             None if TREES.contains(&name.as_str()) && dir.join(&name).is_dir() => continue,
@@ -98,6 +99,9 @@ fn commit(mut ledger: Ledger, name: &str, real: &Path, (draft, new): (Draft, Str
         Err(_) if real.is_file() && checksum::of(real).is_ok_and(|old| old == new) => return Ok(()),
         result => result?.filter(|old| *old != new),
     };
+    if old.is_some() && ledger.is_adopted(name) {
+        copies::keep(real)?;
+    }
     ledger.set(name, old.iter().chain([&new]).cloned().collect());
     ledger.save()?;
     draft.replace(real)?;
@@ -122,7 +126,10 @@ pub fn remove(dir: &Path, name: &str) -> Result<(), Error> {
         if !matches!(judge(&ledger, name, &path), Ok(Some(_))) {
             return Ok(());
         }
-        fs::remove_file(&path)?;
+        if ledger.is_adopted(name) {
+            copies::keep(&path)?;
+        }
+        remove_if_there(&path)?;
         ledger.remove(name);
         ledger.tidy()
     });
@@ -149,33 +156,43 @@ pub fn write_tree(dir: &Path, tree: &str, fill: impl FnOnce(&Path) -> io::Result
 fn replace_tree(dir: &Path, tree: &str, draft: &Path) -> Result<(), Error> {
     let (mut ledger, root) = (Ledger::of(dir), dir.join(tree));
     let failed = |error| Reason::Io(error).at(&root);
-    let mut old = Vec::new();
+    let mut new = BTreeMap::new();
+    for path in ledger::files_below(draft) {
+        let sum = checksum::of(&draft.join(&path)).map_err(failed)?;
+        new.insert(path, sum);
+    }
+    let mut old = BTreeMap::new();
     for path in ledger::files_below(&root) {
         let (name, file) = (ledger::name_in_tree(tree, &path), root.join(&path));
-        if ledger.lists(&name) || draft.join(&path).symlink_metadata().is_ok() {
-            check_in_tree(&ledger, &name, &file).map_err(|reason| reason.at(&file))?;
-            old.push((name, file));
+        if ledger.lists(&name) || new.contains_key(&path) {
+            old.insert(path, check_in_tree(&ledger, &name, &file).map_err(|reason| reason.at(&file))?);
         }
     }
-    let mut new = Vec::new();
-    for path in ledger::files_below(draft) {
-        new.push((ledger::name_in_tree(tree, &path), checksum::of(&draft.join(path)).map_err(failed)?));
-    }
-    for (name, file) in &old {
-        fs::remove_file(file).map_err(failed)?;
-        ledger.remove(name);
-    }
-    for (folder, _) in ledger::entries_below(&root).iter().rev().filter(|(_, kind)| kind.is_dir()) {
-        // This fails for a folder with a file of the user.
-        let _ = fs::remove_dir(root.join(folder));
-    }
-    new.into_iter().for_each(|(name, sum)| ledger.set(&name, vec![sum]));
-    ledger.save().and_then(|()| merge(draft, &root)).map_err(failed)
+    let name = |path: &Path| ledger::name_in_tree(tree, path);
+    let needs_copy = |path: &&PathBuf| ledger.is_adopted(&name(path)) && old.get(*path) != new.get(*path);
+    let copied = Vec::from_iter(old.keys().filter(needs_copy).map(|path| root.join(path)));
+    let mut replace = || {
+        copies::keep_below(&root, &copied)?;
+        for (path, sum) in &new {
+            ledger.set(&name(path), old.get(path).into_iter().chain([sum]).cloned().collect());
+        }
+        ledger.save()?;
+        for path in old.keys().filter(|path| !new.contains_key(*path)) {
+            remove_if_there(&root.join(path))?;
+            ledger.remove(&name(path));
+            // This ends at a folder that has other files.
+            let _ = path.ancestors().skip(1).try_for_each(|folder| fs::remove_dir(root.join(folder)));
+        }
+        merge(draft, &root)?;
+        new.iter().for_each(|(path, sum)| ledger.set(&name(path), vec![sum.clone()]));
+        ledger.tidy()
+    };
+    replace().map_err(failed)
 }
 
 /// Moves a folder's entries into another, or renames it if there is none.
 fn merge(from: &Path, to: &Path) -> io::Result<()> {
-    if !to.is_dir() {
+    if !to.is_dir() || from.is_symlink() || !from.is_dir() {
         return fs::rename(from, to);
     }
     fs::read_dir(from)?.try_for_each(|entry| {
@@ -184,15 +201,21 @@ fn merge(from: &Path, to: &Path) -> io::Result<()> {
     })
 }
 
+/// A file may have been moved to its copy.
+fn remove_if_there(file: &Path) -> io::Result<()> {
+    if file.symlink_metadata().is_ok() { fs::remove_file(file) } else { Ok(()) }
+}
+
 /// Returns the checksum of the output that a write would replace, or `None` if there is nothing to lose.
 fn judge(ledger: &Ledger, name: &str, real: &Path) -> Result<Option<String>, Reason> {
     has_contents(real)?.then(|| ledger.verify(name, real)).transpose()
 }
 
 /// A tree's outputs may be links, and may be read-only.
-fn check_in_tree(ledger: &Ledger, name: &str, file: &Path) -> Result<(), Reason> {
+fn check_in_tree(ledger: &Ledger, name: &str, file: &Path) -> Result<String, Reason> {
     if !file.is_symlink() && files::is_input(file) {
         return Err(Reason::Input);
     }
-    ledger.verify(name, file).map(drop)
+    let is_empty = file.symlink_metadata().is_ok_and(|file| file.is_file() && file.len() == 0);
+    if is_empty { Ok(checksum::of(file)?) } else { ledger.verify(name, file) }
 }

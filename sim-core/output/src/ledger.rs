@@ -12,6 +12,9 @@ use crate::{LEDGER, checksum, signatures};
 /// The subfolders that are replaced as a whole.
 pub(crate) const TREES: [&str; 2] = ["node-logs", "servers"];
 
+/// Follows the checksum of a file that Squall has only recognised by its text.
+const ADOPTED: &str = "adopted";
+
 pub(crate) struct Ledger {
     dir: PathBuf,
     /// By the path within the folder, with `/` on every system. While a file is replaced, it has two checksums.
@@ -21,25 +24,40 @@ pub(crate) struct Ledger {
 impl Ledger {
     /// Reads a folder's ledger. If there is none, as in the folder of an earlier release, the signatures decide.
     pub(crate) fn of(dir: &Path) -> Ledger {
-        let stored = fs::read(dir.join(LEDGER)).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok());
-        if let Some(checksums) = stored {
-            return Ledger { dir: dir.into(), checksums };
+        if let Some(ledger) = Ledger::stored(dir) {
+            return ledger;
         }
         let mut ledger = Ledger { dir: dir.into(), checksums: BTreeMap::new() };
         ledger.adopt(names_in(dir).into_iter().filter(|name| signatures::is_in_folder(dir, name)));
         ledger
     }
 
+    fn stored(dir: &Path) -> Option<Ledger> {
+        let checksums = serde_json::from_slice(&fs::read(dir.join(LEDGER)).ok()?).ok()?;
+        Some(Ledger { dir: dir.into(), checksums })
+    }
+
+    /// Returns whether the stored ledger of a file's folder lists it.
+    pub(crate) fn has_stored(file: &Path) -> bool {
+        let name = file.file_name().unwrap_or_default().to_string_lossy();
+        Ledger::stored(disk::folder_of(file)).is_some_and(|ledger| ledger.lists(&name))
+    }
+
     /// Lists these files with their present contents, if they exist.
     pub(crate) fn adopt(&mut self, names: impl Iterator<Item = String>) {
         for name in names.filter(|name| self.dir.join(name).symlink_metadata().is_ok()) {
             let sum = checksum::of(&self.dir.join(&name));
-            self.checksums.extend(sum.ok().map(|sum| (name, vec![sum])));
+            self.checksums.extend(sum.ok().map(|sum| (name, vec![sum, ADOPTED.into()])));
         }
     }
 
     pub(crate) fn lists(&self, name: &str) -> bool {
         self.checksums.contains_key(name)
+    }
+
+    /// Returns whether a file may have been edited before it was listed.
+    pub(crate) fn is_adopted(&self, name: &str) -> bool {
+        self.checksums.get(name).is_some_and(|known| known.iter().any(|sum| sum == ADOPTED))
     }
 
     /// Returns the checksum of the file `real`, if that is as Squall wrote it under this name.

@@ -4,6 +4,7 @@
 //! A [`Target`] is a single file that the user has named. [`folder`] writes the files of `--out`.
 
 mod checksum;
+mod copies;
 pub mod disk;
 mod draft;
 mod error;
@@ -16,10 +17,11 @@ mod target;
 #[cfg(test)]
 mod tests;
 
+pub use copies::take_copies;
 pub use error::{Error, Reason};
 pub use lock::FolderLock;
 pub use seal::sealed;
-pub use target::{Kind, Target, update, write_numbered};
+pub use target::{Kind, Target, is_same_file, update, write_numbered};
 
 /// Name of the file whose lock admits one process to a folder. It is never deleted, because two processes could then
 /// hold the lock.

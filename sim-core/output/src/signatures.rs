@@ -23,7 +23,7 @@ const IN_FOLDER: [(&str, &str); 25] = [
     ("hyperqueue.toml", JOB),
     ("kubernetes.yaml", JOB),
     ("metastable.json", "\"conclusions\""),
-    ("record.json", "\"schema\""),
+    ("record.json", "{\"schema\":1,\"record\":"),
     ("report.html", "· Squall</title>"),
     ("run.capsule", CAPSULE),
     ("runs.csv", "seed,verdict,failed_checks"),
@@ -35,10 +35,15 @@ const IN_FOLDER: [(&str, &str); 25] = [
     ("sweep.json", "\"best\""),
     ("timeseries.csv", TIMESERIES),
     ("traces.csv", "trace,span,parent"),
-    ("validate.json", "\"agrees\""),
+    ("validate.json", "{\n  \"agrees\": "),
 ];
 
+/// The results that state their version, perhaps at their end.
+const VERSIONED: [&str; 6] =
+    ["advise.json", "capacity.json", "compare.json", "explore.json", "metastable.json", "sweep.json"];
+
 const CAPSULE: &str = " replay THIS-FILE";
+const CHART: &str = "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"";
 const ENGINE: &str = "globalThis.squallEngine = ";
 const JOB: &str = "# Submit it in this folder: ";
 const TIMESERIES: &str = "time_s,offered_per_s,ok_per_s";
@@ -116,13 +121,22 @@ pub(crate) fn is_in_folder(dir: &Path, name: &str) -> bool {
         | ["servers", _, "log"]
         | ["servers", _, "disk" | "disk-after-power-loss", _, ..] => head(&dir.join("servers/README.txt"))
             .is_ok_and(|text| text.starts_with("A run of real servers under Squall")),
-        [chart] if chart.ends_with(".svg") => text().contains("aria-labelledby="),
+        [chart] if chart.ends_with(".svg") => {
+            let text = text();
+            text.starts_with(CHART) && text.lines().next().is_some_and(|tag| tag.contains("-desc\""))
+        }
         [table] if table.starts_with("objective") && table.ends_with(".csv") => {
             text().contains("from_s,operations,missed")
         }
         [scenario] if scenario.ends_with(".ron") => seal::is_intact("advise", &text()) == Some(true),
+        [result] if VERSIONED.contains(&result) && !has_schema(&dir.join(name)) => false,
         _ => IN_FOLDER.iter().any(|(file, signature)| *file == name && text().contains(signature)),
     }
+}
+
+fn has_schema(path: &Path) -> bool {
+    let text = path.is_file().then(|| std::fs::read_to_string(path).ok()).flatten().unwrap_or_default();
+    serde_json::from_str::<serde_json::Value>(&text).is_ok_and(|result| result["schema"] == 1)
 }
 
 fn is_comment(line: &str) -> bool {

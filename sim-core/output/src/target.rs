@@ -7,7 +7,8 @@ use std::path::{Path, PathBuf};
 use crate::disk::{folder_of, part_of};
 use crate::draft::Draft;
 use crate::error::{Error, Reason};
-use crate::{checksum, lock, seal, signatures};
+use crate::ledger::Ledger;
+use crate::{checksum, copies, lock, seal, signatures};
 
 /// The variable with which GitHub, Gitea and Forgejo name the summary of a step.
 const SUMMARY: &str = "GITHUB_STEP_SUMMARY";
@@ -50,8 +51,8 @@ pub struct Target {
 #[derive(PartialEq, Eq)]
 enum Old {
     Disposable,
-    /// It lacks its seal, so it may have been edited.
-    Unsealed(String),
+    /// It has no checksum, so it may have been edited.
+    Unverified,
 }
 
 impl Kind {
@@ -77,6 +78,9 @@ impl Kind {
         if !has_contents(real)? {
             return Ok(Old::Disposable);
         }
+        if self != Kind::New && Ledger::has_stored(real) {
+            return Err(Reason::OfFolder);
+        }
         let refusal = |is_own: bool, reason| if is_own { Ok(Old::Disposable) } else { Err(reason) };
         let attached = checksum::attached(real).filter(|text| text.starts_with(&self.attribute("")));
         if let Some(attached) = attached {
@@ -94,12 +98,14 @@ impl Kind {
             Kind::Capsule => signatures::is_capsule,
         };
         if self.has_attribute() || real.metadata()?.len() > TEXT_BYTES_MAX {
-            return refusal(self.has_attribute() && is_own(&signatures::head(real)?), Reason::Foreign);
+            refusal(self.has_attribute() && is_own(&signatures::head(real)?), Reason::Foreign)?;
+            // People edit a diagram or a table, but not a trace or a test result.
+            return Ok(if self == Kind::Export { Old::Unverified } else { Old::Disposable });
         }
         let text = String::from_utf8(fs::read(real)?).map_err(|_| Reason::Foreign)?;
         match self.command().map(|command| seal::is_intact(command, &text)) {
             Some(Some(is_intact)) => refusal(is_intact, Reason::Edited),
-            Some(None) if is_own(&text) => Ok(Old::Unsealed(text)),
+            Some(None) if is_own(&text) => Ok(Old::Unverified),
             _ => refusal(is_own(&text), Reason::Foreign),
         }
     }
@@ -133,25 +139,19 @@ impl Target {
         let is_descriptor =
             ["/dev/stdout", "/dev/stderr", "/dev/fd", "/proc"].iter().any(|own| self.path.starts_with(own));
         let is_special = self.path.metadata().is_ok_and(|file| !file.is_file() && !file.is_dir());
-        let is_summary = std::env::var_os(SUMMARY).is_some_and(|summary| self.path == summary);
+        let is_summary =
+            std::env::var_os(SUMMARY).is_some_and(|summary| is_same_file(&self.path, summary.as_ref()));
         (is_descriptor || is_special || is_summary) && !(self.path.is_file() && files::is_input(&self.path))
     }
 
-    /// Writes a text. If the old file may have had edits, returns the path of its copy.
+    /// Writes a text.
     ///
     /// # Errors
     /// Those of [`Target::check`], and a full disk.
-    pub fn write(&self, text: &str) -> Result<Option<PathBuf>, Error> {
-        let Some(command) = self.kind.command().filter(|_| !self.is_appended()) else {
-            return self.write_with(|out| out.write_all(text.as_bytes())).map(|()| None);
-        };
-        let copy = match self.kind.judge(&followed(&self.path)) {
-            Ok(Old::Unsealed(old)) if old != text => {
-                Some(write_numbered(&self.path.with_added_extension("bak"), &old)?)
-            }
-            _ => None,
-        };
-        self.write_with(|out| out.write_all(seal::sealed(command, text).as_bytes())).map(|()| copy)
+    pub fn write(&self, text: &str) -> Result<(), Error> {
+        let command = self.kind.command().filter(|_| !self.is_appended());
+        let sealed = command.map(|command| seal::sealed(command, text));
+        self.write_with(|out| out.write_all(sealed.as_deref().unwrap_or(text).as_bytes()))
     }
 
     /// Like [`Target::write`], for contents that are too large for memory.
@@ -171,10 +171,15 @@ impl Target {
         if self.kind.has_attribute() {
             draft.attach(&self.kind.attribute(&checksum));
         }
-        lock::briefly(folder_of(&real), || match self.kind.judge(&real) {
-            Ok(_) => Ok(draft.replace(&real)?),
-            Err(_) if real.is_file() && checksum::of(&real).is_ok_and(|old| old == checksum) => Ok(()),
-            Err(reason) => Err(reason),
+        let is_equal = || real.is_file() && checksum::of(&real).is_ok_and(|old| old == checksum);
+        lock::briefly(folder_of(&real), || {
+            match self.kind.judge(&real) {
+                Ok(Old::Unverified) if !is_equal() => copies::keep(&real)?,
+                Ok(_) => {}
+                Err(_) if is_equal() => return Ok(()),
+                Err(reason) => return Err(reason),
+            }
+            Ok(draft.replace(&real)?)
         })
     }
 
@@ -196,21 +201,27 @@ impl Target {
 /// # Errors
 /// If the folder cannot be written.
 pub fn write_numbered(path: &Path, text: &str) -> Result<PathBuf, Error> {
-    let stem = path.file_stem().unwrap_or_default().to_string_lossy();
-    let mut target = Target { path: path.into(), kind: Kind::New };
-    let mut number = 1;
-    loop {
-        match target.write_with(|out| out.write_all(text.as_bytes())) {
+    for path in copies::numbered(path) {
+        let target = Target { path, kind: Kind::New };
+        match target.write(text) {
             Err(Error {
                 reason: Reason::Exists | Reason::Input | Reason::ReadOnly | Reason::IsFolder,
                 ..
             }) => {}
             result => return result.map(|()| target.path),
         }
-        number += 1;
-        let name = path.with_file_name(format!("{stem}-{number}"));
-        target.path = name.with_added_extension(path.extension().unwrap_or_default());
     }
+    unreachable!("numbers do not end")
+}
+
+/// Returns whether two paths lead to one file, which may be missing.
+#[must_use]
+pub fn is_same_file(a: &Path, b: &Path) -> bool {
+    let place = |path: &Path| {
+        let real = followed(path);
+        Some(folder_of(&real).canonicalize().ok()?.join(real.file_name()?))
+    };
+    a == b || place(a).is_some_and(|a| Some(a) == place(b))
 }
 
 /// Changes a file that Squall and its users both edit. `change` gets the text as it is under the lock, so no edit is lost.

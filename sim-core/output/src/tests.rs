@@ -60,12 +60,13 @@ fn a_seal_shows_an_edit_in_each_notation_but_not_a_change_of_newlines() {
 
 #[test]
 fn an_output_without_a_seal_is_replaced_and_leaves_a_copy() {
-    let (_dir, file) = place();
+    let (dir, file) = place();
     fs::write(&file, CAPSULE).unwrap();
     let target = Target::check(&file, Kind::Capsule).unwrap();
-    let copy = target.write(&CAPSULE.replace('1', "2")).unwrap().expect("a copy");
-    assert!(read(&copy) == CAPSULE && read(&file).contains("seed: 2"));
-    assert_eq!(target.write(CAPSULE).unwrap(), None);
+    target.write(&CAPSULE.replace('1', "2")).unwrap();
+    assert!(read(&file.with_extension("bak")) == CAPSULE && read(&file).contains("seed: 2"));
+    target.write(CAPSULE).unwrap();
+    assert_eq!(names(dir.path()), ["file", "file.bak"]);
     fs::write(&file, format!("{CAPSULE}\n{CAPSULE}")).unwrap();
     assert!(matches!(reason(Target::check(&file, Kind::Capsule)), Reason::Foreign), "a file of two runs");
 }
@@ -113,7 +114,10 @@ fn simultaneous_updates_lose_nothing() {
 #[test]
 fn a_folder_replaces_and_removes_only_its_own_unedited_files() {
     let (dir, _) = place();
-    let (dir, chart) = (dir.path(), "<svg aria-labelledby=");
+    let (dir, chart) = (
+        dir.path(),
+        r#"<svg xmlns="http://www.w3.org/2000/svg" width="9" aria-labelledby="a-title a-desc">"#,
+    );
     fs::write(dir.join("old.svg"), chart).unwrap();
     folder::write(dir, "old.svg", "new").expect("the chart of an earlier release");
     folder::write(dir, "edited.svg", chart).unwrap();
@@ -122,7 +126,29 @@ fn a_folder_replaces_and_removes_only_its_own_unedited_files() {
     assert!(matches!(reason(folder::write(dir, "edited.svg", "new")), Reason::Edited));
     assert!(matches!(reason(folder::write(dir, "copy.svg", "new")), Reason::Foreign));
     ["old.svg", "edited.svg", "copy.svg"].iter().try_for_each(|name| folder::remove(dir, name)).unwrap();
-    assert_eq!(names(dir), [LEDGER, "copy.svg", "edited.svg"]);
+    assert_eq!(names(dir), [LEDGER, "copy.svg", "edited.svg", "old.svg.bak"]);
+    assert_eq!(read(&dir.join("old.svg.bak")), chart);
+    assert!(matches!(reason(Target::check(&dir.join("edited.svg"), Kind::Export)), Reason::OfFolder));
+}
+
+#[test]
+fn a_folder_of_an_earlier_release_keeps_copies_of_what_changes_or_goes() {
+    let (dir, _) = place();
+    let dir = dir.path();
+    let (table, log) = ("seed,verdict,failed_checks,my notes\n", "0.000001 up, says my note\n");
+    fs::create_dir(dir.join("node-logs")).unwrap();
+    let old =
+        [("runs.csv", table), ("runs.csv.bak", "mine"), ("node-logs/n0.log", log), ("node-logs/n1.log", log)];
+    old.iter().for_each(|(name, text)| fs::write(dir.join(name), text).unwrap());
+    for _ in 0..2 {
+        folder::write_tree(dir, "node-logs", |draft| fs::write(draft.join("n0.log"), log)).unwrap();
+        folder::remove(dir, "runs.csv").unwrap();
+    }
+    assert_eq!(
+        names(dir),
+        [LEDGER, "node-logs", "node-logs.bak", "node-logs/n0.log", "runs.csv-2.bak", "runs.csv.bak"]
+    );
+    assert_eq!([table, log], ["runs.csv-2.bak", "node-logs.bak/n1.log"].map(|name| read(&dir.join(name))));
 }
 
 #[test]

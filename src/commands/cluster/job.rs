@@ -139,6 +139,9 @@ impl<'a> Job<'a> {
         output::folder::create(&self.dir.join("shards"))?;
         output::folder::write(&self.dir, SHARD_SCRIPT, self.script())?;
         output::folder::write(&self.dir, self.engine.file(), self.engine.text(self))?;
+        for stale in self.folders().iter().filter(|dir| scenarios::__private::shard::is_stale(dir)) {
+            output::folder::remove(stale, MANIFEST)?;
+        }
         self.save_state(&state)?;
         Ok(state)
     }

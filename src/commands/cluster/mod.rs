@@ -49,16 +49,10 @@ pub fn cluster(args: &ClusterArgs) -> Result<ExitCode, CliError> {
     let [json, all] = ["--json", "--all"].map(|flag| options.iter().any(|word| word == flag));
     let words: Vec<String> = options.iter().filter(|word| *word != "--json").chain(rest).cloned().collect();
     #[cfg(feature = "programs")]
-    let words = {
-        let mut consent = crate::cli::consent::arguments();
-        let is_repeated =
-            |own: &String| words.iter().any(|word| word.split('=').next() == own.split('=').next());
-        consent.retain(|own| own.starts_with("--env") || !is_repeated(own));
-        [consent, words].concat()
-    };
+    let words = with_consent(words);
     let planned = plan_command(name, &words)?;
     #[cfg(feature = "programs")]
-    let words = crate::cli::consent::without_values(&words);
+    let words = crate::cli::variables::without_secrets(&words);
     if args.stop_after.is_some() && name != "explore" {
         return Err(cli_error(format!(
             "--stop-after requires explore: the shards of {name} are judged together"
@@ -75,7 +69,7 @@ pub fn cluster(args: &ClusterArgs) -> Result<ExitCode, CliError> {
         say!("squall: --out is outside the current directory, so the pods will not find it on the volume");
     }
     #[cfg(feature = "programs")]
-    for name in scenarios::programs::__private::Consent::granted().env.keys() {
+    for name in crate::cli::variables::secret_names() {
         say!("squall: the job's files have only the name of {name}; set it in the workers' environment");
     }
     if job.missing().is_empty() {
@@ -104,6 +98,15 @@ pub fn cluster(args: &ClusterArgs) -> Result<ExitCode, CliError> {
         (watch::WatchResult::Enough, Some(whole)) => merge::merge_partial(whole, &job.merge_args(json, all)),
         _ => merge::merge(&job.merge_args(json, all)),
     }
+}
+
+/// Puts the options that give consent before a command's words, unless those have them.
+#[cfg(feature = "programs")]
+fn with_consent(words: Vec<String>) -> Vec<String> {
+    let mut consent = crate::cli::consent::arguments();
+    let is_repeated = |own: &String| words.iter().any(|word| word.split('=').next() == own.split('=').next());
+    consent.retain(|own| own.starts_with("--env") || !is_repeated(own));
+    [consent, words].concat()
 }
 
 /// Submits the job, or reattaches to it if it is still active in the scheduler.

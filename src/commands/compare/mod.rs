@@ -179,7 +179,7 @@ pub fn compare(args: &CompareArgs) -> Result<ExitCode, CliError> {
         deferred_errors::defer(junit::write(file, review));
     }
     if let Some(file) = &markdown {
-        deferred_errors::defer(target::write(file, &markdown::page(&findings, &args.change)));
+        deferred_errors::defer(file.write(&markdown::page(&findings, &args.change)));
     }
     print(&findings, written, Detail::of(args.json, args.all))?;
     Ok(exit_code(review))
@@ -188,7 +188,8 @@ pub fn compare(args: &CompareArgs) -> Result<ExitCode, CliError> {
 /// Checks the files of `--junit` and `--markdown`.
 fn files_of(args: &CompareArgs) -> Result<(Option<Target>, Option<Target>), CliError> {
     let junit = target::check(args.junit.as_deref(), Kind::Junit)?;
-    if args.junit == args.markdown && junit.as_ref().is_some_and(|file| !file.is_appended()) {
+    let both = junit.as_ref().filter(|file| !file.is_appended()).zip(args.markdown.as_deref());
+    if both.is_some_and(|(junit, markdown)| output::is_same_file(junit.path(), markdown)) {
         return Err(cli_error("--junit and --markdown name the same file; give each its own"));
     }
     Ok((junit, target::check(args.markdown.as_deref(), Kind::Markdown)?))

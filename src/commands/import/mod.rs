@@ -18,7 +18,6 @@ use serde_json::json;
 use sim_core::__private::{counted, duration, short, whole};
 
 use crate::cli::error::{CliError, cli_error, file_error};
-use crate::out_dir::target;
 use crate::terminal::table::{Column, Table};
 use crate::terminal::{self, phrases};
 use reading::SamplingArgs;
@@ -65,7 +64,7 @@ pub fn import(args: &ImportArgs) -> Result<ExitCode, CliError> {
         _ => imported.text.clone(),
     };
     let name = args.out.as_deref().map_or("imported.yaml".into(), |path| path.display().to_string());
-    file.iter().try_for_each(|file| target::write(file, &text))?;
+    file.iter().try_for_each(|file| file.write(&text))?;
     if args.json {
         terminal::print_json(&json!({
             "file": args.out,

@@ -71,7 +71,7 @@ pub fn run(args: &ShrinkArgs) -> Result<ExitCode, CliError> {
     let save = |shrunk: &Shrunk| {
         // A pipe or a device gets only the last write, which also reports any error.
         let file = out.as_ref().filter(|file| !file.is_appended());
-        let _ = file.map(|file| target::write(file, &shrunk.capsule.to_text()));
+        let _ = file.map(|file| file.write(&shrunk.capsule.to_text()));
     };
     let (shrunk, is_interrupted) = match shrink_in_background(args, loaded, seed, started, &save)? {
         Ended::Shrunk { shrunk, is_interrupted } => (shrunk, is_interrupted),
@@ -87,10 +87,8 @@ pub fn run(args: &ShrinkArgs) -> Result<ExitCode, CliError> {
     }
     say!("squall: {} runs in {:.1} s", shrunk.runs, started.elapsed().as_secs_f64());
     let text = shrunk.capsule.to_text();
-    let out = out
-        .as_ref()
-        .filter(|file| deferred_errors::defer(target::write(file, &text)).is_some())
-        .map(Target::path);
+    let out =
+        out.as_ref().filter(|file| deferred_errors::defer(file.write(&text)).is_some()).map(Target::path);
     if args.json {
         terminal::print_json(&document(&shrunk, &text))?;
     } else if args.test {

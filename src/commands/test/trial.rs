@@ -29,8 +29,8 @@ use crate::cli::{arguments, campaign};
 use crate::commands::explore;
 use crate::commands::show::Format;
 use crate::findings::findings;
+use crate::out_dir;
 use crate::out_dir::folder::{self, Contents};
-use crate::out_dir::{self, target};
 use crate::terminal::progress::ProgressMeter;
 use crate::terminal::run_progress::{self, StopConditions};
 use crate::terminal::summary::{SummaryOptions, summary};
@@ -104,7 +104,7 @@ impl Trial {
         let format = path.extension().and_then(|ending| Format::from_str(ending.to_str()?, true).ok());
         let text =
             convert(&scenario.to_brief_text(), &self.name, format.unwrap_or(Format::Ron).into(), None)?;
-        target::write(&Target::check(path, Kind::Scenario)?, &text)
+        Ok(Target::check(path, Kind::Scenario)?.write(&text)?)
     }
 
     /// Saves the scenario where the printed commands find it, and loads it under that name.

@@ -9,7 +9,7 @@ use super::{COUNTER, Project, has_virtual_time};
 use crate::common::{code, err, json, out, skip};
 
 const TEST: &str = "test -w unique-ids --bin ./node --node-count 1 --time-limit 1";
-const RUN: &str = "kept/run.capsule --bin ./node";
+const RUN: &str = "kept/run.capsule --bin ./node --allow-programs";
 const BUILD_C: &str = r#"cc -g -Wall -Wextra -Werror -pthread "$PROGRAMS/nodes/c/ids.c" -o node"#;
 
 /// Returns an empty project, if this machine has gdb and `tool`.
@@ -139,7 +139,7 @@ fn the_tutorial_leads_from_a_failing_go_node_to_its_fix() {
     let commands = ["break main.nextID", "continue", "print 'main.count'", "whatis 'main.count'"];
     check(&project, (RUN, ""), &commands, &["n0-1", "$1 = 0 ", "type = uint8"]);
     shell(&project, &format!("sed -i s/uint8/uint64/ go/wrapping/main.go; {build}"));
-    let output = project.squall("replay kept --bin ./node");
+    let output = project.squall("replay kept --bin ./node --allow-programs");
     assert!(code(&output) == 0 && err(&output).contains("this run and 64 nearby"), "{}", err(&output));
 }
 
@@ -160,12 +160,12 @@ fn a_command_sees_the_process_and_a_change_is_declared() {
     let project = Project::new("debug-exec", COUNTER);
     project.test("--write-scenario test.ron");
     for (options, command, status, expected) in [
-        ("--bin sh --node n1 --at 1s", "readlink /proc/$PID/cwd", 0, "/1\n"),
-        ("--bin sh --at 1ms", "kill -KILL $PID", 3, "the run has changed"),
-        ("--bin sh --at 1s", "false", 2, "--exec failed"),
-        ("--bin sh --node m1", "true", 2, "did you mean n1?"),
-        ("--bin sh --at 1h", "true", 2, "its last step is --at"),
-        ("--bin sh", "true", 2, "choose a moment"),
+        ("--bin sh --allow-programs --node n1 --at 1s", "readlink /proc/$PID/cwd", 0, "/1\n"),
+        ("--bin sh --allow-programs --at 1ms", "kill -KILL $PID", 3, "the run has changed"),
+        ("--bin sh --allow-programs --at 1s", "false", 2, "--exec failed"),
+        ("--bin sh --allow-programs --node m1", "true", 2, "did you mean n1?"),
+        ("--bin sh --allow-programs --at 1h", "true", 2, "its last step is --at"),
+        ("--bin sh --allow-programs", "true", 2, "choose a moment"),
         ("--at 1s", "true", 2, "--allow-programs"),
     ] {
         let output = project

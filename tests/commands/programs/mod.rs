@@ -151,13 +151,13 @@ fn a_failure_shrinks_and_replays_with_its_log() {
     }
     let project = Project::new("shrink", r#"echo "<b>again" >&2; reply '"type":"generate_ok","id":7'"#);
     assert_eq!(code(&project.test("--write-scenario ids.yaml")), 0);
-    let shrunk = json(&project.squall("shrink ids.yaml --bin sh -o small.ron --json"));
+    let shrunk = json(&project.squall("shrink ids.yaml --bin sh --allow-programs -o small.ron --json"));
     assert_eq!(
         (&shrunk["after"]["operations"], &shrunk["after"]["nodes"]),
         (&json!(2), &json!(1)),
         "{shrunk}"
     );
-    let replay = project.squall("replay small.ron --bin sh");
+    let replay = project.squall("replay small.ron --bin sh --allow-programs");
     assert_eq!(out(&replay).matches("log      <b>again").count(), 2, "{}", out(&replay));
     assert!(!out(&replay).contains(" arm "), "{}", out(&replay));
     assert!(err(&replay).contains("matches the stored one"), "{}", err(&replay));
@@ -171,7 +171,7 @@ fn a_hunt_kills_a_program_only_if_its_scenario_does() {
     }
     let project = Project::new("hunt", COUNTER);
     assert_eq!(code(&project.test("--write-scenario ids.ron")), 0);
-    let output = project.squall("hunt ids.ron --bin sh --runs 24 --by chaos");
+    let output = project.squall("hunt ids.ron --bin sh --allow-programs --runs 24 --by chaos");
     assert_eq!(code(&output), 0, "{}{}", out(&output), err(&output));
 }
 
@@ -272,7 +272,7 @@ fn on_the_wall_clock_a_campaign_says_so_once() {
     let project = Project::with_script("wall-clock-campaigns", "exit 1");
     assert_eq!(code(&project.test("--write-scenario ids.ron")), 0);
     for command in ["explore --seeds 1", "hunt --runs 1", "compare --seeds 2 --vary cluster.nodes=1,2"] {
-        let mut command = project.command(&format!("{command} --bin sh ids.ron"));
+        let mut command = project.command(&format!("{command} --bin sh --allow-programs ids.ron"));
         let errors = err(&command.env("SQUALL_WALL_CLOCK", "1").output().expect("squall runs"));
         assert_eq!(errors.matches("is not reproducible").count(), 1, "{errors}");
     }
@@ -342,7 +342,7 @@ fn a_suite_gives_the_points_of_the_tests_that_pass() {
         - name: too fast\n  points: 1\n  options: -w unique-ids --node-count 1 --time-limit 2\n  \
           checks: [{Metric: [latency_ms_p50, 0, 0.1]}]\n";
     fs::write(project.0.join("suite.yaml"), suite).expect("a file");
-    let output = project.squall("test --suite suite.yaml --bin sh --json node.sh");
+    let output = project.squall("test --suite suite.yaml --bin sh --allow-programs --json node.sh");
     let grades = json(&output);
     assert_eq!((code(&output), &grades["score"], &grades["max_score"]), (1, &json!(2.5), &json!(3.5)));
     assert_eq!([&grades["tests"][0]["status"], &grades["tests"][1]["status"]], ["passed", "failed"]);
@@ -355,10 +355,10 @@ fn a_suite_gives_the_points_of_the_tests_that_pass() {
     );
 
     fs::write(project.0.join("suite.yaml"), suite.replace("latency_ms", "latecy_ms")).expect("a file");
-    let message = err(&project.squall("test --suite suite.yaml --bin sh node.sh"));
+    let message = err(&project.squall("test --suite suite.yaml --bin sh --allow-programs node.sh"));
     assert!(message.contains("suite.yaml:6:") && message.contains("unknown metric"), "{message}");
 
     fs::write(project.0.join("suite.yaml"), suite.replace("--seeds", "--seds")).expect("a file");
-    let message = err(&project.squall("test --suite suite.yaml --bin sh node.sh"));
+    let message = err(&project.squall("test --suite suite.yaml --bin sh --allow-programs node.sh"));
     assert!(message.contains("suite.yaml:2:") && message.contains("'--seeds'"), "{message}");
 }

@@ -52,6 +52,40 @@ fn a_value_of_env_reaches_no_file_and_the_terminal_has_masked_logs() {
 }
 
 #[test]
+fn a_value_in_the_wrong_place_is_refused_without_being_quoted() {
+    let project = Project::new("slips", COUNTER);
+    fs::write(project.0.join(".env"), format!("TOKEN={TOKEN}\n")).expect("a file");
+    for (command, cause) in [
+        (format!("{TEST} --env {TOKEN} node.sh"), "use --env TOKEN, without $"),
+        (format!("{TEST} --env {TOKEN}x node.sh"), "no such variable"),
+        (format!("{TEST} --env TOKEN {TOKEN} node.sh"), "an argument has the value of TOKEN"),
+        (format!("{TEST} --env TOKEN -- node.sh --token={TOKEN}"), "an argument has the value of TOKEN"),
+        ("run .env".into(), "a file of variables"),
+    ] {
+        let output = project.command(&command).env("TOKEN", TOKEN).output().expect("squall runs");
+        let said = out(&output) + &err(&output);
+        assert!(code(&output) == 2 && said.contains(cause) && !said.contains(TOKEN), "{command}: {said}");
+    }
+}
+
+#[test]
+fn the_mask_changes_no_trigger() {
+    if !has_virtual_time() {
+        return;
+    }
+    let project = Project::new("masked-trigger", &format!(r#"echo "role $ROLE" >&2; {COUNTER}"#));
+    for (pattern, is_met) in [("role*primary", true), ("ROLE", false)] {
+        let fault = format!(
+            r#"faults=[(when:On(event:Logs("{pattern}")),target:Nodes(["n0"]),fault:Pause,duration:1ms)]"#
+        );
+        project.test(&format!("--rate 20 --env ROLE=primary --set {fault} --write-scenario s.ron"));
+        project.squall("run s.ron --allow-programs --env ROLE=primary --trace trace.jsonl");
+        let trace = fs::read_to_string(project.0.join("trace.jsonl")).expect("a trace");
+        assert_eq!(trace.lines().skip(1).any(|line| line.contains("Pause")), is_met, "{pattern}");
+    }
+}
+
+#[test]
 fn the_arguments_of_a_scenario_or_a_suite_need_consent() {
     let project = Project::new("arguments", COUNTER);
     let marker = project.0.join("marker");

@@ -25,7 +25,7 @@ fn a_reported_state_shows_and_aims_faults() {
     project.test(
         r#"--rate 20 --set faults+=(when:At(1s),target:Role("leader"),fault:Pause) --write-scenario s.ron"#,
     );
-    let shown = out(&project.squall("replay s.ron --bin sh --at 1.5s"));
+    let shown = out(&project.squall("replay s.ron --bin sh --allow-programs --at 1.5s"));
     for part in ["Pause since 1.000000 s: n1", "role: leader", "term: 4", "me: n0", "t4 v"] {
         assert!(shown.contains(part), "{part}: {shown}");
     }

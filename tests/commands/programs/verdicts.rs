@@ -109,8 +109,10 @@ fn a_run_depends_on_env_and_not_on_the_shell() {
     assert_ne!(plain, fingerprint(" --env OTHER", "/usr/bin:/bin"));
 
     project.test("--env A=1 --write-scenario env.ron");
-    assert!(err(&project.squall("run env.ron --bin sh")).contains("set it with --env"));
-    assert!(out(&project.squall("run env.ron --bin sh --env A=1")).contains("--env A=1 replay"));
+    assert!(err(&project.squall("run env.ron --bin sh --allow-programs")).contains("requires the variable"));
+    assert!(
+        out(&project.squall("run env.ron --bin sh --allow-programs --env A=1")).contains("--env A=1 replay")
+    );
 }
 
 #[test]
@@ -128,7 +130,7 @@ fn a_kept_failure_whose_run_differs_is_searched_nearby() {
     let script = fs::read_to_string(project.0.join("node.sh")).expect("a file");
     let rarer = format!("[ $(($$ % 11)) = 0 ] || {{ {COUNTER}; continue; }}");
     fs::write(project.0.join("node.sh"), script.replace("echo hello >&2", &rarer)).expect("a file");
-    let message = err(&project.squall("replay kept --bin sh"));
+    let message = err(&project.squall("replay kept --bin sh --allow-programs"));
     let (_, command) = message.split_once("replay it with: squall ").expect(&message);
     assert!(message.contains("differs from the stored one"), "{message}");
     assert_eq!(code(&project.squall(command.trim())), 1);

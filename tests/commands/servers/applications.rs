@@ -119,13 +119,17 @@ fn a_report_has_no_secret_of_the_project_and_no_earlier_report() {
     let Some(application) = Application::new("report") else { return };
     application.write("conf/.env", "SECRET=1");
     std::os::unix::fs::symlink("conf/.env", application.0.join("link")).expect("a link");
-    application.write("load.sh", "grep -q SECRET conf/.env && grep -q SECRET link");
+    application.write("load.sh", "grep -q SECRET conf/.env && grep -q SECRET link && : > made");
     for _ in 0..2 {
-        assert_says(&in_folder(&application.0, "run file.yaml --out report", &[]), 0, "2 commands");
+        assert_says(
+            &in_folder(&application.0, "run file.yaml --out report --include-logs", &[]),
+            0,
+            "2 commands",
+        );
     }
     let disk = application.0.join("report/servers/test0/disk/node");
-    assert!(disk.join("load.sh").is_file());
-    for absent in ["conf/.env", "link", "report", "file.yaml"] {
+    assert!(disk.join("made").is_file());
+    for absent in ["conf/.env", "link", "report", "file.yaml", "load.sh"] {
         assert!(!disk.join(absent).exists(), "{absent}");
     }
 }

@@ -20,7 +20,6 @@ fn translated(name: &str, compose: &str, prepare: impl FnOnce(&Application)) -> 
     Some(application)
 }
 
-/// Returns the files at or below `path` that have a text.
 #[test]
 fn a_service_gets_the_words_and_variables_that_compose_gives_it() {
     let compose = r#"
@@ -35,7 +34,7 @@ services:
       SET:
 "#;
     let Some(application) = translated("values", compose, |application| {
-        application.write(".env", "SET=s\nEMPTY=\nSPACED='a \"b'");
+        application.write(".env", "SET=s\nEMPTY=\nSPACED='\" b'");
         application.write("web.env", "BOTH=file\nFILE=${SET}f");
         application
             .write("web.sh", "printf '[%s]' \"$@\" \"$FORMS\" $BOTH $FILE $SET; echo; exec sleep 9999");
@@ -44,7 +43,7 @@ services:
     };
     assert_says(&application.run(&[]), 2, "replace this `todo` with a command that uses the application");
     let trace = out(&in_folder(&application.0, "replay file.yaml", &FILLED));
-    let expected = r#"[a "b][][it's {{ x }} {#][a{s][$HOME][s|d||it's||x||x|s-][environment][sf][s]"#;
+    let expected = r#"[" b][][it's {{ x }} {#][a{s][$HOME][s|d||it's||x||x|s-][environment][sf][s]"#;
     assert!(trace.contains(expected), "{trace}");
 }
 
@@ -107,13 +106,13 @@ secrets: {token: {file: token.txt}}
     }) else {
         return;
     };
-    let run = in_folder(&application.0, "run file.yaml --out report", &FILLED);
+    let run = in_folder(&application.0, "run file.yaml --out report --include-logs", &FILLED);
     assert_says(&run, 1, "fatal: ${WORD} ${KEY} ${token.txt} (password in ${URL})");
     for name in ["link", "hunter-two"] {
         assert!(application.0.join("report/servers/web0/disk/node").join(name).symlink_metadata().is_err());
     }
     let trace = out(&in_folder(&application.0, "replay report/run.capsule", &[]));
-    assert!(trace.contains("bytes with a secret") && !trace.contains("hunter"), "{trace}");
+    assert!(trace.contains("bytes that may hold a secret") && !trace.contains("hunter"), "{trace}");
     for (path, text) in [("report", "hunter"), ("report", "q7q7"), ("file.yaml", "hunter")] {
         assert_eq!(files_with(&application.0.join(path), text), [""; 0]);
     }

@@ -85,7 +85,7 @@ fn out_has_the_versions_commands_logs_disks_and_losses() {
     let count = |name: &str| read(name).split_whitespace().count();
     assert_eq!(count("n0/disk-after-power-loss/node/next"), count("n0/disk/node/set") + 1);
     fs::write(case.0.join("out/servers/README.txt"), "mine").expect("a file");
-    assert_says(&case.squall("run file.ron --out out", &[]), 2, "not a report that squall wrote");
+    assert_says(&case.squall("run file.ron --out out", &[]), 2, "has been edited");
     assert_eq!(read("README.txt"), "mine");
 }
 

@@ -27,7 +27,8 @@ fn a_report_has_logs_and_disks_only_on_request_and_its_player_has_the_same_run()
     assert_says(&run(""), 0, "--include-logs adds them");
     assert_eq!(files_with(&report, "HUNTER"), [""; 0]);
     assert!(
-        files_with(&report, "did not repeat").is_empty() && !files_with(&report, "db0 pauses").is_empty()
+        files_with(&report, "did not repeat").is_empty()
+            && files_with(&report, "Pause").iter().any(|file| file.ends_with("record.json"))
     );
 }
 

@@ -201,10 +201,9 @@ fn is_output(real: &Path) -> bool {
         read.is_ok() && start.starts_with(&own)
     };
     real.extension().is_some_and(|ending| ending == "capsule" || ending == "capsules")
-        || has("squall.lock")
         || has("servers/report.json")
         || has("report.html") && has("record.json")
-        || ["runs.jsonl", "worlds.jsonl", "hunts.jsonl", "advise.jsonl"]
+        || ["runs.jsonl", "worlds.jsonl", "hunts.jsonl", "advise.jsonl", "capacity.jsonl"]
             .iter()
             .any(|name| begins(name, LOG_START))
         || begins("runs.csv", TABLE_START)

@@ -45,9 +45,9 @@ pub(super) fn shown(line: &str) -> String {
     shortened(&secrets::masked(line), LINE_CHARS_MAX)
 }
 
-/// Logs a line that has [`shown`] text of a program.
-pub(super) fn log(line: String, ctx: Ctx<'_, '_>) {
-    if let Some(line) = secrets::loggable(line) {
+/// Logs a line that has a program's text.
+pub(super) fn log(line: &str, ctx: Ctx<'_, '_>) {
+    if let Some(line) = secrets::loggable(line, LINE_CHARS_MAX) {
         ctx.log(line);
     }
 }

@@ -22,19 +22,19 @@ pub(super) fn of(
     };
     let with_name = |image: Image| (image.clone(), image.base);
     if service.context_value().is_some() {
-        return Ok(with_name(built(service, context, remarks)));
+        return Ok(with_name(built(service, context, remarks)?));
     }
     if !named.is_scalar() {
         return Err(service.error("a service needs an `image` or a `build`"));
     }
     match context.services.iter().find(builds_it) {
-        Some(builder) => Ok(with_name(built(builder, context, &mut Remarks::default()))),
+        Some(builder) => Ok(with_name(built(builder, context, &mut Remarks::default())?)),
         None => Ok((Image { base: variables.peek(named), ..Image::default() }, variables.shown(named))),
     }
 }
 
 /// Reads the Dockerfile. Without a readable one, the service still gets a group.
-fn built(service: &Service<'_>, context: &Context<'_>, remarks: &mut Remarks) -> Image {
+fn built(service: &Service<'_>, context: &Context<'_>, remarks: &mut Remarks) -> Result<Image, ImportError> {
     let Context { variables, project, .. } = context;
     let Some(folder) =
         service.build_context(variables).filter(|folder| project.within(folder, ".").is_some())
@@ -43,7 +43,7 @@ fn built(service: &Service<'_>, context: &Context<'_>, remarks: &mut Remarks) ->
             "{}: the context of its `build` has a variable or is no folder of the project, so its Dockerfile is not read.",
             service.name
         ));
-        return Image::default();
+        return Ok(Image::default());
     };
     service.each("build").iter().for_each(|build| build.short_or("context").node.apply());
     let stated = |path| {
@@ -67,13 +67,16 @@ fn built(service: &Service<'_>, context: &Context<'_>, remarks: &mut Remarks) ->
         |node| variables.constant(node).ok_or_else(|| io::Error::other("`dockerfile_inline` has a variable"));
     let text = stated("build.dockerfile_inline").map_or_else(|| files::read(&real), inline);
     let image = text.map_err(|error| (0, error.to_string())).and_then(|text| build.image(&text));
-    let image = image.unwrap_or_else(|(line, reason)| {
+    let image = image.or_else(|(line, reason)| {
         let shown = folder.join(file.map_or("Dockerfile".into(), |node| variables.shown(node)));
         let name = text_of(&project.name.join(project.within(Path::new(""), &shown).unwrap_or(shown)));
-        let place = ImportError::at(&name, line, reason).placed();
-        remarks.notes.push(format!("{}: its Dockerfile is not applied: {place}.", service.name));
-        Image::default()
-    });
+        let error = ImportError::at(&name, line, reason);
+        if build.expansion.check().is_err() {
+            return Err(error);
+        }
+        remarks.notes.push(format!("{}: its Dockerfile is not applied: {}.", service.name, error.placed()));
+        Ok(Image::default())
+    })?;
     if !image.unknown.is_empty() {
         let names = Vec::from_iter(image.unknown.iter().map(String::as_str)).join(", ");
         remarks.notes.push(format!("{}: the lines of its Dockerfile that use {names} are not applied, because only its base image may have a value.", service.name));
@@ -82,7 +85,7 @@ fn built(service: &Service<'_>, context: &Context<'_>, remarks: &mut Remarks) ->
         remarks
             .todo(format!("{}: replace the variable in `workdir` and `mounts` by its value.", service.name));
     }
-    Image { references, ..image }
+    Ok(Image { references, ..image })
 }
 
 /// Returns the name of an image without its registry, owner, tag and digest.

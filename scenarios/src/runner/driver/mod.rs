@@ -4,6 +4,8 @@
 //! one `World` of type-erased nodes. Both produce the same events and fingerprint.
 
 pub(super) mod long_lists;
+#[cfg(feature = "programs")]
+pub(crate) mod sharing;
 
 use std::ops::ControlFlow;
 use std::sync::Arc;

@@ -153,7 +153,7 @@ fn first_failure(testbed: &Testbed, scenario: &str, seeds: u64) -> Result<u64> {
 }
 
 fn find_published_bug(testbed: &Testbed) -> Result<()> {
-    let scenario = "etcd --bin ./etcd-3.4.16 --set cluster.nodes=1";
+    let scenario = "etcd --allow-programs --bin ./etcd-3.4.16 --set cluster.nodes=1";
     let seed = first_failure(testbed, scenario, 20)?;
     let shrunk = testbed.json(&command("shrink", &format!("{scenario} --seed {seed}")))?;
     let faults = &shrunk["after"]["faults"];

@@ -163,7 +163,7 @@ impl Client {
             let outcome =
                 if matches!(completion, Completion::Fail(_)) { "failed" } else { "has an unknown outcome" };
             let line = format!("{name} {outcome}: {}", shortened(&shown(reason), 300));
-            log(format!("squall: {line}"), ctx);
+            log(&format!("squall: {name} {outcome}: {reason}"), ctx);
             site.session.shared().last_failure = Some(line);
         }
         let Some(request) = task.request else {

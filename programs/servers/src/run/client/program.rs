@@ -75,7 +75,7 @@ impl Line for ClientProgram {
 
     fn poll(&mut self, site: &Site, ctx: Ctx<'_, '_>) -> Result<Option<Completion>, Diagnosis> {
         let Some(output) = self.process.step(site.now) else { return Ok(None) };
-        output.stderr.iter().for_each(|line| log(format!("client: {}", shown(line)), ctx));
+        output.stderr.iter().for_each(|line| log(&format!("client: {line}"), ctx));
         if let Some(end) = output.end {
             return Err(Diagnosis::ended(&self.process, &end)
                 .before_start("as the client, which must keep reading operations"));

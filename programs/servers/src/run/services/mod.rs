@@ -248,11 +248,10 @@ impl Services {
     }
 
     fn read(&mut self, role: Role, process: &Supervised, line: &str, site: &Site, ctx: Ctx<'_, '_>) {
-        log(
-            if role == Role::Server { shown(line) } else { format!("{}: {}", process.name, shown(line)) },
-            ctx,
-        );
-        if role != Role::Server {
+        if role == Role::Server {
+            log(line, ctx);
+        } else {
+            log(&format!("{}: {line}", process.name), ctx);
             return;
         }
         let announced = site.group().roles.iter().find(|(_, text)| line.contains(*text));

@@ -11,7 +11,7 @@ use crate::antithesis::template::{CHECK, Phase};
 use crate::antithesis::{FINALLY_SKIPPED, FINISHED, KILLED, Kind, REPEATED, STARTED};
 use crate::config::{Antithesis, SetupSign};
 use crate::run::diagnosis::Diagnosis;
-use crate::run::process::{Supervised, log, shown};
+use crate::run::process::{Supervised, log};
 use crate::run::{Ctx, Site};
 
 /// The interval at which a node consults the schedule. A timer for the end of the faults would make the events before
@@ -74,7 +74,7 @@ impl Composer {
         for (test, mut process) in std::mem::take(&mut self.running) {
             let output = process.step(site.now);
             for line in output.iter().flat_map(|output| output.stdout.iter().chain(&output.stderr)) {
-                log(format!("{}: {}", process.name, shown(line)), ctx);
+                log(&format!("{}: {line}", process.name), ctx);
             }
             let report = output.as_ref().and_then(|output| Diagnosis::reported(&process, &output.stderr));
             report.map_or(Ok(()), Err)?;

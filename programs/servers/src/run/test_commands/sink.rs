@@ -51,10 +51,10 @@ impl Sink {
                     ctx.mark("setup complete");
                     site.session.shared().evidence.is_setup_complete = true;
                 }
-                Message::Event(event) => log(format!("event: {}", shown(&event)), ctx),
+                Message::Event(event) => log(&format!("event: {event}"), ctx),
                 Message::Ignored => {}
                 Message::Malformed(line) => {
-                    log(format!("squall: malformed output of an SDK: {line}"), ctx);
+                    log(&format!("squall: malformed output of an SDK: {line}"), ctx);
                     let line = format!("on {}, {line}", site.node().name);
                     site.session.shared().evidence.first_malformed.get_or_insert(line);
                 }

@@ -78,6 +78,12 @@ impl Program {
         if flags & (libc::O_ACCMODE | libc::O_CREAT) == libc::O_RDONLY {
             self.note_source(&path);
         }
+        if flags & libc::O_ACCMODE != libc::O_RDONLY && path.is_absolute() {
+            let file = Input::File(self.real_path(&path)?.unwrap_or(path.clone()));
+            if is_outside(&file, &self.files.folder) {
+                file.note_written();
+            }
+        }
         if flags & libc::O_CREAT == 0 {
             return self.with_paths(args, &[index]);
         }

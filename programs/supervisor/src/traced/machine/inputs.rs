@@ -22,7 +22,11 @@ pub(crate) fn stamp(input: &Input) -> u64 {
             let mode = path.symlink_metadata().ok().map(|file| file.mode());
             format!("{mode:?} {:?} {:?}", contents(path), fs::read_link(path).ok())
         }
-        Input::Listing(path) => format!("{:?}", names(path, &|entry| !entry.join("squall.lock").exists())),
+        Input::Listing(path) => {
+            let is_output =
+                |entry: &Path| ["squall.lock", ".squall-files"].iter().any(|own| entry.join(own).exists());
+            format!("{:?}", names(path, &|entry| !is_output(entry)))
+        }
         Input::Modules(path) => {
             let is_package = |entry: &Path| entry.is_dir() && !names(entry, &is_module).is_empty();
             format!("{:?}", names(path, &|entry| is_module(entry) || is_package(entry)))

@@ -3,16 +3,11 @@
 use programs::__private::secrets;
 
 use crate::format::validated::ValidScenario;
-use crate::runner::runtime::awaited_logs;
 use crate::runner::{Outcome, RunOptions};
 
 /// Calls `write`. If secrets forbid logs, the runs that it makes have none.
-pub fn for_sharing<T>(loaded: &ValidScenario, write: impl FnOnce() -> T) -> T {
-    if !secrets::forbid_sharing_logs() {
-        return write();
-    }
-    let awaited = loaded.scenario.faults.iter().flat_map(awaited_logs);
-    secrets::without_logs(awaited.map(String::from).collect(), write)
+pub fn for_sharing<T>(write: impl FnOnce() -> T) -> T {
+    if secrets::forbid_sharing_logs() { secrets::without_logs(write) } else { write() }
 }
 
 /// Returns the outcome without the lines of logs that its evidence quotes. The verdicts stay.
