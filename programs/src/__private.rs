@@ -19,7 +19,8 @@ pub mod consent {
 pub mod secrets {
     pub use crate::secrets::{
         LOGS_LEFT_OUT, add, add_unknown, are_in_use, await_logs, erase, forbid_sharing_logs, include_logs,
-        is_distinctive, is_plain, loggable, masked, masked_result, occur_in, shows_logs, without_logs,
+        is_distinctive, is_in_argument, is_plain, loggable, masked, masked_result, occur_in, shows_logs,
+        without_logs,
     };
 }
 

@@ -2,6 +2,7 @@
 //!
 //! The build ID covers the programs that a scenario names. These are the files that only a run reveals.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
@@ -138,11 +139,14 @@ impl Premises {
         let inputs = supervisor::inputs_after(self.inputs);
         self.inputs += inputs.len();
         let mut new = Vec::from_iter((!self.has_begun).then(|| Premise::Surroundings(surroundings())));
-        let premise = |input: Input, of: fn(Input) -> Premise| {
-            if input.is_written() { Premise::Unknown } else { of(input).masked() }
-        };
-        new.extend(inputs.into_iter().map(|input| premise(input, Premise::of)));
-        new.extend(supervisor::changed_inputs().into_iter().map(|input| premise(input, Premise::broken)));
+        let stamped = Vec::from_iter(inputs.into_iter().map(Premise::of));
+        // A file that the programs change themselves, such as a log, says nothing about the user's edits.
+        let (own, edited): (BTreeSet<Input>, _) =
+            supervisor::changed_inputs().into_iter().partition(Input::is_written);
+        let is_own = |premise: &Premise| matches!(premise, Premise::Input(input, _) if own.contains(input));
+        let premises = stamped.into_iter().filter(|premise| !is_own(premise));
+        new.extend(premises.chain(edited.into_iter().map(Premise::broken)).map(Premise::masked));
+        new.extend((!own.is_empty()).then_some(Premise::Unknown));
         (self.has_begun, self.is_unknown) = (true, !supervisor::inputs_are_known());
         new.extend(self.is_unknown.then_some(Premise::Unknown));
         new

@@ -96,11 +96,10 @@ pub fn intern(name: &str) -> &'static str {
 
 /// Converts JSON to a history's value. An object becomes a list of pairs, and a number that is no `i64` becomes text.
 pub(crate) fn to_value(json: &Json) -> Value {
-    let is_secret = |text: &str| secrets::masked_result(text) != text;
     match json {
         Json::Null => Value::Nil,
         Json::Bool(bool) => Value::Bool(*bool),
-        Json::Number(number) if secrets::are_in_use() && is_secret(&number.to_string()) => {
+        Json::Number(number) if secrets::are_in_use() && secrets::is_secret_number(&number.to_string()) => {
             secrets::masked(&number.to_string()).as_str().into()
         }
         Json::Number(number) => {

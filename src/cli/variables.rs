@@ -53,11 +53,12 @@ pub fn check(words: &[OsString]) -> Result<(), String> {
             ));
         }
         let (name, value) = parse(argument).map_err(|reason| format!("--env: {reason}"))?;
-        let is_repeated = |(word, argument): (&String, Option<&str>)| {
-            argument.is_none()
-                && word.strip_suffix(&value).is_some_and(|start| start.is_empty() || start.ends_with('='))
+        // The others are Squall's own options and their values.
+        let is_free = |pair: &&[String]| {
+            !pair[1].starts_with('-') && (!pair[0].starts_with('-') || pair[0].contains('='))
         };
-        if secrets::is_distinctive(&name, &value) && with_arguments(&words).skip(1).any(is_repeated) {
+        let free = words[..end].windows(2).filter(is_free).map(|pair| &pair[1]);
+        if free.chain(&words[end..]).any(|word| secrets::is_in_argument(&name, &value, word)) {
             return Err(format!(
                 "an argument has the value of {name}, and arguments are printed and stored; \
                  remove it, and let the program read the variable"

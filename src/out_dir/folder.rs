@@ -50,8 +50,8 @@ impl Contents<'_> {
         let is_of_study = is_chart && is_study_chart(name.trim_end_matches(".svg"));
         match self {
             Contents::Run(loaded, seed) => {
-                let is_log =
-                    name.strip_prefix("node-logs/n").is_some_and(|rest| rest.starts_with(char::is_numeric));
+                let node = name.strip_prefix("node-logs/n").and_then(|rest| rest.strip_suffix(".log"));
+                let is_log = node.is_some_and(|number| number.parse::<u32>().is_ok());
                 let is_objective = name.starts_with("objective") && name.ends_with(".csv");
                 let is_of_programs =
                     is_log || [CORE, NODE_LOGS, SERVERS, "servers/README.txt"].contains(&name);
@@ -89,6 +89,9 @@ pub fn open(out: Option<&Path>, contents: Contents<'_>) -> Result<Option<Folder>
     }
     let folder = Folder::lock(dir, matches!(contents, Contents::Shard))?;
     check()?;
+    if !matches!(contents, Contents::Shard) {
+        super::sharing::protect(dir);
+    }
     if !folder.is_locked() {
         say!("squall: {}: this file system has no locks; run only one squall here at a time", dir.display());
     }

@@ -1,6 +1,10 @@
 //! Replaces `sharing.rs` in a build without programs. Models have no secrets.
 
+use std::path::Path;
+
 use scenarios::__private::{Outcome, ValidScenario};
+
+pub fn protect(_: &Path) {}
 
 pub fn runs<T>(write: impl FnOnce() -> T) -> T {
     write()

@@ -1,5 +1,6 @@
 //! Leaves the programs' logs out of files that are made for sharing, if secrets are in use, and says so.
 
+use std::path::Path;
 use std::sync::Once;
 
 use scenarios::__private::{Outcome, ValidScenario, for_sharing, without_quotes};
@@ -13,6 +14,13 @@ pub fn omission() -> Option<&'static str> {
     let sentence = secrets::forbid_sharing_logs().then_some(secrets::LOGS_LEFT_OUT)?;
     SAID.call_once(|| say!("squall: {sentence}"));
     Some(sentence)
+}
+
+/// Keeps the copies of old outputs, which may have secrets, out of a folder.
+pub fn protect(dir: &Path) {
+    if secrets::forbid_sharing_logs() {
+        output::keep_copies_outside(dir);
+    }
 }
 
 /// Calls `write`, whose runs then have no logs.

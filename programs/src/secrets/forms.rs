@@ -9,7 +9,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_perc
 /// A shorter text also occurs by chance, so it counts only as a whole word.
 const BYTES_MIN: usize = 6;
 /// A longer value is masked only as it is.
-const ENCODED_BYTES_MAX: usize = 4096;
+const ENCODED_BYTES_MAX: usize = 1 << 14;
 /// A longer value is a file of data. It has no mask.
 const MASKED_BYTES_MAX: usize = 1 << 18;
 /// Values that switch something on. Remedies look for the addresses.
@@ -32,6 +32,8 @@ pub(super) struct Form {
     /// The text that replaces it.
     pub(super) reference: String,
     pub(super) extent: Extent,
+    /// Whether the text is a piece of the value as it is.
+    pub(super) is_verbatim: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -56,14 +58,36 @@ pub fn is_plain(name: &str, value: &str) -> bool {
         return value.len() < 3 || is_switch;
     }
     // Ports and sizes are everywhere in a log.
-    let is_number = value.len() < BYTES_MIN && value.bytes().all(|byte| byte.is_ascii_digit());
-    value.len() < 4 || is_number || PLAIN.split_whitespace().any(|word| value.eq_ignore_ascii_case(word))
+    let is_short_number = value.len() < BYTES_MIN && is_number(value);
+    value.len() < 4
+        || is_short_number
+        || PLAIN.split_whitespace().any(|word| value.eq_ignore_ascii_case(word))
 }
 
 /// Returns whether a text is unlikely to equal this value by chance.
 #[must_use]
 pub fn is_distinctive(name: &str, value: &str) -> bool {
+    if is_number(value) {
+        return is_secret_number(name, value);
+    }
     value.len() >= BYTES_MIN && !is_plain(name, value) && (has_secret_name(name) || looks_random(value))
+}
+
+/// Returns whether a program's argument has this value, and not by chance.
+#[must_use]
+pub fn is_in_argument(name: &str, value: &str, argument: &str) -> bool {
+    let is_unique = has_secret_name(name) && (looks_random(value) || value.len() >= 2 * BYTES_MIN);
+    let is_whole = argument.strip_suffix(value).is_some_and(|start| start.is_empty() || start.ends_with('='));
+    is_distinctive(name, value) && (is_whole || is_unique && argument.contains(value))
+}
+
+/// Returns whether a value is a number such as a PIN. A workload's result does not equal it by chance, as it may a limit.
+pub(super) fn is_secret_number(name: &str, value: &str) -> bool {
+    is_number(value) && value.len() >= BYTES_MIN && has_secret_name(name) && !value.ends_with("000")
+}
+
+fn is_number(text: &str) -> bool {
+    text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
 fn looks_random(text: &str) -> bool {
@@ -93,22 +117,28 @@ pub(super) fn of(name: &str, value: &str, public: &str) -> Vec<Form> {
     }
     let lines = value.lines().map(str::trim).filter(|line| line.len() >= BYTES_MIN);
     let parts = BTreeSet::from_iter(lines.chain(pieces(name, value)).filter(|part| *part != value));
+    // Checks compare results, so different parts must stay different.
     let mut texts = vec![(value.to_owned(), reference.clone())];
-    texts.extend(parts.into_iter().map(|part| (part.to_owned(), format!("(part of {reference})"))));
+    texts.extend(
+        parts
+            .into_iter()
+            .zip(1..)
+            .map(|(part, number)| (part.into(), format!("(part {number} of {reference})"))),
+    );
     if let Some(password) = password_in(value).filter(|password| !is_plain("PASSWORD", password)) {
         let decoded = percent_decode_str(password).decode_utf8_lossy().into_owned();
         texts.extend([password.to_owned(), decoded].map(|text| (text, format!("(password in {reference})"))));
     }
     let mut forms = Vec::new();
     for (text, reference) in texts.into_iter().filter(|(text, _)| !is_public(text, public)) {
-        let form = |text, extent| Form { text, reference: reference.clone(), extent };
+        let form = |text, extent| Form { text, reference: reference.clone(), extent, is_verbatim: false };
         if value.len() <= ENCODED_BYTES_MAX {
             let is_new = |encoded: &String| encoded.len() >= BYTES_MIN && *encoded != text;
             forms.extend(escaped(&text).into_iter().filter(is_new).map(|text| form(text, Extent::Anywhere)));
             forms.extend(in_base64(&text).into_iter().filter(is_new).map(|text| form(text, Extent::Base64)));
         }
         let extent = if text.len() < BYTES_MIN { Extent::WholeWord } else { Extent::Anywhere };
-        forms.push(form(text, extent));
+        forms.push(Form { is_verbatim: true, ..form(text, extent) });
     }
     forms
 }

@@ -58,8 +58,16 @@ impl Mask {
     }
 
     pub(super) fn restore(&self, text: &str) -> String {
-        let values = self.known.iter().filter_map(|(name, values)| Some((name, values.first()?)));
-        values.fold(text.into(), |text, (name, value)| text.replace(&format!("${{{name}}}"), value.trim()))
+        // The reference of a part contains that of its value, which comes first.
+        let verbatim =
+            self.forms.iter().rev().filter(|form| form.is_verbatim && text.contains(&form.reference));
+        verbatim.fold(text.into(), |text, form| text.replace(&form.reference, &form.text))
+    }
+
+    pub(super) fn has_number(&self, number: &str) -> bool {
+        self.known
+            .iter()
+            .any(|(name, values)| values.contains(number) && forms::is_secret_number(name, number))
     }
 
     pub(super) fn erase(&self, bytes: &mut [u8]) {
@@ -119,13 +127,31 @@ mod tests {
             ("6b37783271", "${CODE}"),
             ("code k7x2q, pin 4821, not 14821", "code ${CODE}, pin ${PIN}, not 14821"),
             ("p@ssword", "(password in ${URL})"),
-            ("orders-api tried correcthorse", "orders-api tried (part of ${CREDENTIALS})"),
+            ("orders-api tried correcthorse", "orders-api tried (part 1 of ${CREDENTIALS})"),
             ("'Fk9zebra\\'Qu\"iltä'", "'${DB_PASSWORD}'"),
-            ("Fk9zebra&#39;Qu", "(part of ${DB_PASSWORD})&#39;Qu"),
+            ("Fk9zebra&#39;Qu", "(part 1 of ${DB_PASSWORD})&#39;Qu"),
             ("orders listens", "orders listens"),
         ] {
             assert_eq!(mask().replace(text, false), expected);
         }
+    }
+
+    #[test]
+    fn the_parts_of_a_value_stay_different_and_can_be_restored() {
+        let mut mask = Mask::default();
+        mask.add(&[("ZONES", "us-east-1a,us-east-1b")], "");
+        let text = "us-east-1b/us-east-1a/us-east-1a,us-east-1b";
+        let masked = mask.replace(text, true);
+        assert_eq!(masked, "(part 2 of ${ZONES})/(part 1 of ${ZONES})/${ZONES}");
+        assert_eq!(mask.restore(&masked), text);
+    }
+
+    #[test]
+    fn only_a_secret_number_is_masked_as_a_result() {
+        let mut mask = Mask::default();
+        mask.add(&[("OTP", "482913"), ("FIRST_OFFSET", "1234567"), ("KEY_COUNT", "100000")], "");
+        let found = ["482913", "4829130", "1234567", "100000"].map(|number| mask.has_number(number));
+        assert_eq!(found, [true, false, false, false]);
     }
 
     #[test]

@@ -15,7 +15,7 @@ use sim_core::__private::log_matches;
 use crate::diagnosis::shortened;
 use mask::Mask;
 
-pub use forms::{is_distinctive, is_plain};
+pub use forms::{is_distinctive, is_in_argument, is_plain};
 
 /// Says why a file has no logs, and how to get them.
 pub const LOGS_LEFT_OUT: &str =
@@ -66,7 +66,16 @@ pub fn masked(text: &str) -> String {
 /// workload may use it too.
 #[must_use]
 pub fn masked_result(text: &str) -> String {
-    if are_in_use() { mask().replace(text, true) } else { text.into() }
+    if !are_in_use() {
+        return text.into();
+    }
+    let mask = mask();
+    mask.replace(text, !mask.has_number(text))
+}
+
+/// Returns whether a number in a result needs a mask. Checks calculate with all others.
+pub(crate) fn is_secret_number(number: &str) -> bool {
+    mask().has_number(number)
 }
 
 /// Replaces each name with its value. That undoes [`masked`], unless the text had an encoded value.
@@ -130,9 +139,17 @@ pub fn loggable(line: &str, chars_max: usize) -> Option<String> {
             Vec::from_iter(awaited.iter().map(String::as_str).filter(|pattern| log_matches(line, pattern)))
         };
         let patterns = matched(&raw);
-        let shown = shows_logs().then(|| shortened(&masked(line), chars_max));
-        let with_patterns = shown.iter().map(|shown| format!("{shown} … {}", patterns.join(" … ")));
-        let faithful = shown.clone().into_iter().chain(with_patterns).find(|line| matched(line) == patterns);
+        // A pattern may match the name that replaces a value.
+        let nameless = std::iter::once_with(|| {
+            let mut bytes = line.as_bytes().to_vec();
+            erase(&mut bytes);
+            String::from_utf8_lossy(&bytes).into_owned()
+        });
+        let shown =
+            std::iter::once_with(|| masked(line)).chain(nameless).map(|shown| shortened(&shown, chars_max));
+        let mut choices =
+            shown.flat_map(|shown| [shown.clone(), format!("{shown} … {}", patterns.join(" … "))]);
+        let faithful = shows_logs().then(|| choices.find(|line| matched(line) == patterns)).flatten();
         faithful.or_else(|| (!patterns.is_empty()).then(|| patterns.join(" … ")))
     })
 }

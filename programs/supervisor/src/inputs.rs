@@ -75,7 +75,7 @@ impl Input {
         }
     }
 
-    /// Returns whether a program has written this file, so that no run may find it as another did.
+    /// Returns whether a program has opened this file for writing.
     #[must_use]
     pub fn is_written(&self) -> bool {
         collected().written.contains(self)

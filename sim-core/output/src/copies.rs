@@ -1,17 +1,25 @@
 //! Keeps a copy of an old output that has no checksum, because a person may have edited it.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, OnceLock, PoisonError};
 
 use crate::disk::folder_of;
 
-static MADE: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
+static MADE: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
+/// See [`keep_copies_outside`]: the folder, and the place of its copies.
+static OUTSIDE: OnceLock<(PathBuf, PathBuf)> = OnceLock::new();
+
+/// Declares that the old outputs of a folder may have what must not be shared with it. Their copies go to `DIR.bak`.
+pub fn keep_copies_outside(dir: &Path) {
+    OUTSIDE.get_or_init(|| (dir.into(), free_place(&dir.canonicalize().unwrap_or(dir.into()))));
+}
 
 /// Returns the copies that this process has made since the last call.
 #[must_use]
-pub fn take_copies() -> Vec<PathBuf> {
+pub fn take_copies() -> BTreeSet<PathBuf> {
     std::mem::take(&mut MADE.lock().unwrap_or_else(PoisonError::into_inner))
 }
 
@@ -35,15 +43,20 @@ pub(crate) fn keep_below(root: &Path, files: &[PathBuf]) -> io::Result<()> {
     if files.is_empty() {
         return Ok(());
     }
-    let first = root.with_added_extension("bak");
-    let free = numbered(&first).find(|path| path.symlink_metadata().is_err()).expect("numbers do not end");
+    let outside = OUTSIDE.get().filter(|(dir, _)| root.starts_with(dir)).cloned();
+    let (root, free) = outside.unwrap_or_else(|| (root.into(), free_place(root)));
     for file in files {
-        let below = file.strip_prefix(root).expect("the caller lists files below the root");
+        let below = file.strip_prefix(&root).expect("the caller lists files below the root");
         let copy = PathBuf::from_iter(free.components().chain(below.components()));
         fs::create_dir_all(folder_of(&copy))?;
         // Some file systems have no links.
         fs::hard_link(file, &copy).or_else(|_| fs::rename(file, &copy))?;
     }
-    MADE.lock().unwrap_or_else(PoisonError::into_inner).push(free);
+    MADE.lock().unwrap_or_else(PoisonError::into_inner).insert(free);
     Ok(())
+}
+
+fn free_place(path: &Path) -> PathBuf {
+    let first = path.with_added_extension("bak");
+    numbered(&first).find(|path| path.symlink_metadata().is_err()).expect("numbers do not end")
 }

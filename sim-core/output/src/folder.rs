@@ -1,6 +1,6 @@
 //! Writes the files of an output folder. Its ledger says which of them Squall may replace or remove.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -177,12 +177,12 @@ fn replace_tree(dir: &Path, tree: &str, draft: &Path) -> Result<(), Error> {
             ledger.set(&name(path), old.get(path).into_iter().chain([sum]).cloned().collect());
         }
         ledger.save()?;
-        for path in old.keys().filter(|path| !new.contains_key(*path)) {
+        let stale = Vec::from_iter(old.keys().filter(|path| !new.contains_key(*path)));
+        for path in &stale {
             remove_if_there(&root.join(path))?;
             ledger.remove(&name(path));
-            // This ends at a folder that has other files.
-            let _ = path.ancestors().skip(1).try_for_each(|folder| fs::remove_dir(root.join(folder)));
         }
+        remove_empty_folders(&root, &stale);
         merge(draft, &root)?;
         new.iter().for_each(|(path, sum)| ledger.set(&name(path), vec![sum.clone()]));
         ledger.tidy()
@@ -199,6 +199,17 @@ fn merge(from: &Path, to: &Path) -> io::Result<()> {
         let entry = entry?;
         merge(&entry.path(), &to.join(entry.file_name()))
     })
+}
+
+/// Removes the empty folders of old disks, and those that had only the `removed` files.
+fn remove_empty_folders(root: &Path, removed: &[&PathBuf]) {
+    let emptied = BTreeSet::from_iter(removed.iter().filter_map(|path| path.iter().next()));
+    for (path, kind) in ledger::entries_below(root).iter().rev() {
+        if kind.is_dir() && (path.iter().count() > 1 || emptied.contains(path.as_os_str())) {
+            // This fails for a folder with a file.
+            let _ = fs::remove_dir(root.join(path));
+        }
+    }
 }
 
 /// A file may have been moved to its copy.

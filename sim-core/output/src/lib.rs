@@ -17,7 +17,7 @@ mod target;
 #[cfg(test)]
 mod tests;
 
-pub use copies::take_copies;
+pub use copies::{keep_copies_outside, take_copies};
 pub use error::{Error, Reason};
 pub use lock::FolderLock;
 pub use seal::sealed;

@@ -157,7 +157,7 @@ fn a_tree_keeps_the_files_of_the_user() {
     let dir = dir.path();
     let write = |node: &str| {
         folder::write_tree(dir, "servers", |draft| {
-            fs::create_dir(draft.join(node))?;
+            fs::create_dir_all(draft.join(node).join("empty"))?;
             fs::write(draft.join(node).join("log"), node)
         })
     };
@@ -165,6 +165,7 @@ fn a_tree_keeps_the_files_of_the_user() {
     fs::write(dir.join("servers/a/notes"), "mine").unwrap();
     write("b").unwrap();
     assert_eq!(names(dir), [LEDGER, "servers", "servers/a/notes", "servers/b/log"]);
+    assert!(!dir.join("servers/a/empty").exists() && dir.join("servers/b/empty").is_dir());
     fs::write(dir.join("servers/b/log"), "edited").unwrap();
     assert!(matches!(reason(write("a")), Reason::Edited) && read(&dir.join("servers/b/log")) == "edited");
 }

@@ -29,6 +29,11 @@ fn a_value_of_env_reaches_no_file_and_the_terminal_has_masked_logs() {
         terminal.contains("--allow-programs --bin sh --env TOKEN replay")
             && terminal.contains("--include-logs")
     );
+    // The folder of an earlier release has no ledger, and may have the value.
+    fs::remove_file(project.0.join("report/.squall-files")).expect("a ledger");
+    fs::write(project.0.join("report/report.html"), format!("{TOKEN} · Squall</title>")).expect("a file");
+    said(&format!("{test} --out report node.sh"));
+    fs::remove_file(project.0.join("report.bak/report.html")).expect("a copy outside the folder");
     said(&format!("{test} --write-scenario s.yaml node.sh"));
     for command in [
         "explore s.yaml --seeds 2 --out explore",
@@ -60,6 +65,7 @@ fn a_value_in_the_wrong_place_is_refused_without_being_quoted() {
         (format!("{TEST} --env {TOKEN}x node.sh"), "no such variable"),
         (format!("{TEST} --env TOKEN {TOKEN} node.sh"), "an argument has the value of TOKEN"),
         (format!("{TEST} --env TOKEN -- node.sh --token={TOKEN}"), "an argument has the value of TOKEN"),
+        (format!("{TEST} --env TOKEN node.sh x://me:{TOKEN}@db"), "an argument has the value of TOKEN"),
         ("run .env".into(), "a file of variables"),
     ] {
         let output = project.command(&command).env("TOKEN", TOKEN).output().expect("squall runs");
@@ -81,6 +87,7 @@ fn the_mask_changes_no_trigger() {
         project.test(&format!("--rate 20 --env ROLE=primary --set {fault} --write-scenario s.ron"));
         project.squall("run s.ron --allow-programs --env ROLE=primary --trace trace.jsonl");
         let trace = fs::read_to_string(project.0.join("trace.jsonl")).expect("a trace");
+        assert!(trace.contains("\"role ") && !trace.contains("role primary"), "{pattern}");
         assert_eq!(trace.lines().skip(1).any(|line| line.contains("Pause")), is_met, "{pattern}");
     }
 }
@@ -115,8 +122,10 @@ fn stored_runs_count_only_while_the_files_that_they_read_are_unchanged() {
     if !has_virtual_time() {
         return;
     }
-    let project =
-        Project::new("inputs", "cd \"$(dirname \"$0\")\"; [ -e local.sh ] && . ./local.sh; . ./ids.sh");
+    let project = Project::new(
+        "inputs",
+        "cd \"$(dirname \"$0\")\"; [ -e local.sh ] && . ./local.sh; : <> ids.sh; . ./ids.sh",
+    );
     let write = |name: &str, text: &str| fs::write(project.0.join(name), text).expect("a file");
     write("ids.sh", COUNTER);
     project.squall(&format!("{TEST} --write-scenario ids.ron node.sh"));

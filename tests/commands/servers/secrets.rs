@@ -12,7 +12,7 @@ fn a_report_has_logs_and_disks_only_on_request_and_its_player_has_the_same_run()
     // No mask knows this encoding.
     application.write(
         "db.sh",
-        ". ./.env; echo $WORD | tr a-z A-Z | tee kept; echo up; sleep 3; echo tired; sleep 99",
+        ". ./.env; echo $WORD | tr a-z A-Z | tee kept; echo up; sleep 5.5; echo tired; sleep 99",
     );
     let faults =
         r#"faults=[(when: On(event: Logs("ti*ed")), target: Nodes(["db0"]), fault: Pause, duration: "1s")]"#;
@@ -26,10 +26,8 @@ fn a_report_has_logs_and_disks_only_on_request_and_its_player_has_the_same_run()
     assert_eq!(files_with(&report, "hunter"), [""; 0]);
     assert_says(&run(""), 0, "--include-logs adds them");
     assert_eq!(files_with(&report, "HUNTER"), [""; 0]);
-    assert!(
-        files_with(&report, "did not repeat").is_empty()
-            && files_with(&report, "Pause").iter().any(|file| file.ends_with("record.json"))
-    );
+    assert_eq!(files_with(&report, "did not repeat"), [""; 0]);
+    assert!(!files_with(&report.join("timeline.svg"), "pause").is_empty(), "the trigger has fired");
 }
 
 #[test]
