@@ -65,7 +65,10 @@ fn out_holds_the_record_and_the_pictures_whole() {
     for file in ["latency.svg", "record.json", "report.html", "throughput.svg", "timeline.svg"] {
         assert!(found.iter().any(|name| name == file), "{file} in {found:?}");
     }
-    assert!(found.iter().all(|name| !name.starts_with('.')), "nothing half-written is left: {found:?}");
+    assert!(
+        found.iter().all(|name| !name.starts_with('.') || name == output::LEDGER),
+        "nothing half-written is left: {found:?}"
+    );
     let before = std::fs::read(dir.join("timeline.svg")).expect("the timeline");
     std::fs::remove_file(dir.join("timeline.svg")).expect("removed");
     assert_eq!(code(&squall(&["report", dir.to_str().expect("a path")])), 0);
@@ -129,7 +132,7 @@ fn a_history_that_was_written_is_judged_the_same() {
         if exit == 1 {
             assert_eq!(
                 files(Path::new(pictures)),
-                ["history-2-witness.svg", "history-witness.svg", "squall.lock"]
+                [output::LEDGER, "history-2-witness.svg", "history-witness.svg", output::LOCK]
             );
         }
     }

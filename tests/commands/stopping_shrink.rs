@@ -54,7 +54,8 @@ fn a_signal_ends_with_the_smallest_run_so_far() {
         assert_eq!(code(&output), 1);
         let result = json(&output);
         assert!(result["after"]["operations"].as_u64() < result["before"]["operations"].as_u64(), "{result}");
-        assert_eq!(result["capsule"], std::fs::read_to_string(&file).expect("a capsule"));
+        let sealed = output::sealed("shrink", result["capsule"].as_str().expect("a capsule"));
+        assert_eq!(sealed, std::fs::read_to_string(&file).expect("a capsule"));
         assert_fails_again(&file);
     }
 }

@@ -164,7 +164,7 @@ fn other_peoples_files_stay() {
         std::fs::write(dir.join(log), "my notes\n").expect("written");
         let output = into(arguments, &dir);
         assert_eq!(code(&output), 2, "{}", err(&output));
-        assert!(err(&output).contains("did not write this file"), "{}", err(&output));
+        assert!(err(&output).contains("choose another --out"), "{}", err(&output));
         assert_eq!(lines(&dir.join(log)), ["my notes"]);
         let dir = folder(&format!("unreadable-{number}"));
         std::fs::create_dir(dir.join(log)).expect("a folder in its place");

@@ -85,16 +85,22 @@ fn ctrl_c_keeps_what_the_run_has() {
     if code(&stopped) == 1 { is_kept(&dir, "Ctrl-C") } else { completes(&stopped, &dir) }
 }
 
-/// Nobody reads the pipe that stands in for the record, so writing it never ends.
+/// After the capsule, the test holds the lock that each write takes, so the next write never ends.
 #[cfg(unix)]
 #[test]
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn ctrl_c_does_not_wait_for_files_that_the_capsule_can_restore() {
     let dir = folder("cut-while-writing");
-    let pipe = dir.join(".record.json.part");
-    assert!(Command::new("mkfifo").arg(&pipe).status().expect("mkfifo runs").success());
-    let stopped = interrupt(&dir);
-    std::fs::remove_file(pipe).expect("the pipe");
+    let (stopped, lock) = std::thread::scope(|scope| {
+        let squall = scope.spawn(|| interrupt(&dir));
+        while !dir.join("run.capsule").exists() && !squall.is_finished() {
+            std::thread::sleep(Duration::from_millis(1));
+        }
+        let lock = std::fs::File::open(&dir).expect("a folder");
+        lock.lock().expect("a lock");
+        (squall.join().expect("it ends"), lock)
+    });
+    drop(lock);
     completes(&stopped, &dir);
 }
 

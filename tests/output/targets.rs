@@ -56,7 +56,7 @@ const LONG: [(&str, &str); 7] = [
     ("check inversion.edn --model register --out", "inversion-witness.svg"),
     ("merge part-0 part-1 --out", "explore.json"),
     ("capacity service/m-m-1 --healthy --seeds 1 --require latency_ms_p99<=2s --out", "capacity.json"),
-    ("validate service/m-m-1 --against traces.json --seeds 1 --out", "validate.json"),
+    ("validate shop.yaml --against traces.jsonl.gz --seeds 1 --out", "validate.json"),
     ("advise needs.ron --seeds 1 --out", "advise.json"),
     (
         "metastable raft/retry-storm --load clients[0].load.Open.rate=4/s..8/s:2 --duration \
@@ -116,7 +116,9 @@ fn an_option_replaces_its_own_output_and_nothing_that_a_person_wrote() {
         fs::write(home.0.join("inversion.edn"), include_str!("../../book/src/histories/inversion.edn"))
             .expect("a file");
         fs::write(home.0.join("needs.ron"), squall(&["advise"]).stdout).expect("a file");
-        home.squall("export service/m-m-1 --format otlp --until 20s --out traces.json");
+        let traces = concat!(env!("CARGO_MANIFEST_DIR"), "/tools/validation/traces/quote.jsonl.gz");
+        fs::copy(traces, home.0.join("traces.jsonl.gz")).expect("a file");
+        home.squall("import traces.jsonl.gz --out shop.yaml");
         (0..2).for_each(|part| {
             drop(home.squall(&format!("explore mine.yaml --seeds 2 --shard {part}/2 --out part-{part}")))
         });
