@@ -148,7 +148,7 @@ pub(crate) fn places() -> u64 {
     content_hash(&(commands, Vec::from_iter(state.files.keys()), &state.places))
 }
 
-/// Adds the hash of another fact about this machine's paths to [`places`].
+/// Adds the hash of another fact about this machine's paths to the premises of stored runs.
 pub fn admit_place(hash: u64) {
     state().places.insert(hash);
 }

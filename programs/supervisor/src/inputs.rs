@@ -68,7 +68,7 @@ impl Input {
     }
 
     /// Declares that a program writes this file.
-    pub(crate) fn note_written(self) {
+    pub fn note_written(self) {
         let mut all = collected();
         if all.written.len() < INPUTS_MAX {
             all.written.insert(self);
