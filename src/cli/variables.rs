@@ -33,6 +33,20 @@ fn with_arguments(words: &[String]) -> impl Iterator<Item = (&String, Option<&st
     })
 }
 
+/// Returns whether a word is an option of Squall whose value is the next word.
+fn awaits_value(word: &str) -> bool {
+    let grammar = super::grammar();
+    let is_named = |option: &&clap::Arg| {
+        let spellings = [
+            option.get_long().map(|long| format!("--{long}")),
+            option.get_short().map(|short| format!("-{short}")),
+        ];
+        spellings.iter().flatten().any(|spelling| spelling == word)
+    };
+    let options = grammar.get_subcommands().chain([&grammar]).flat_map(clap::Command::get_arguments);
+    options.filter(is_named).any(|option| option.get_action().takes_values())
+}
+
 /// Checks a command line before it is parsed, because a parser's error quotes the word.
 ///
 /// # Errors
@@ -53,12 +67,11 @@ pub fn check(words: &[OsString]) -> Result<(), String> {
             ));
         }
         let (name, value) = parse(argument).map_err(|reason| format!("--env: {reason}"))?;
-        // The others are Squall's own options and their values.
-        let is_free = |pair: &&[String]| {
-            !pair[1].starts_with('-') && (!pair[0].starts_with('-') || pair[0].contains('='))
-        };
-        let free = words[..end].windows(2).filter(is_free).map(|pair| &pair[1]);
-        if free.chain(&words[end..]).any(|word| secrets::is_in_argument(&name, &value, word)) {
+        let has_value = |word: &String| secrets::is_in_argument(&name, &value, word);
+        let is_free = |pair: &[String]| !pair[1].starts_with('-') && !awaits_value(&pair[0]);
+        if words[..end].windows(2).any(|pair| has_value(&pair[1]) && is_free(pair))
+            || words[end..].iter().any(has_value)
+        {
             return Err(format!(
                 "an argument has the value of {name}, and arguments are printed and stored; \
                  remove it, and let the program read the variable"

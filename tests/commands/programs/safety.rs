@@ -66,6 +66,7 @@ fn a_value_in_the_wrong_place_is_refused_without_being_quoted() {
         (format!("{TEST} --env TOKEN {TOKEN} node.sh"), "an argument has the value of TOKEN"),
         (format!("{TEST} --env TOKEN -- node.sh --token={TOKEN}"), "an argument has the value of TOKEN"),
         (format!("{TEST} --env TOKEN node.sh x://me:{TOKEN}@db"), "an argument has the value of TOKEN"),
+        (format!("{TEST} --env TOKEN node.sh --log-stderr {TOKEN}"), "an argument has the value of TOKEN"),
         ("run .env".into(), "a file of variables"),
     ] {
         let output = project.command(&command).env("TOKEN", TOKEN).output().expect("squall runs");
