@@ -22,13 +22,15 @@ fn sources() -> io::Result<u64> {
     for folder in [
         "sim-core/src",
         "models/src",
-        "checks/squall-checks/src",
+        "checks/src",
         "programs/supervisor/src",
         "sim-core/disk/src",
         "sim-core/transport/src",
         "programs/src",
         "programs/servers/src",
         "scenarios/src",
+        "bugs/src",
+        "studies/src",
     ] {
         let folder = root.join(folder);
         if folder.is_dir() {

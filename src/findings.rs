@@ -1,9 +1,12 @@
 //! The failures that a test or a command reports.
 
+use bugs::regressions::Recheck;
 use checks::verdict::Verdict;
-use scenarios::__private::{Capsule, Recheck, ValidScenario, attempt, panics};
-use scenarios::Exploration;
-use sim_core::__private::counted;
+use scenarios::explore::Exploration;
+use scenarios::format::capsule::Capsule;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{attempt, panics};
+use sim_core::types::number::counted;
 
 /// One kind of failure in an exploration.
 pub struct Finding {

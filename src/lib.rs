@@ -16,7 +16,7 @@
 //!
 //! # Your own model
 //!
-//! Implement [`Model`](models::Model) for your protocol to get every feature that the built-in models have. [`main!`]
+//! Implement [`Model`](models::interface::Model) for your protocol to get every feature that the built-in models have. [`main!`]
 //! provides the whole command line; [`testing`] runs scenarios in `cargo test`:
 //!
 //! ```no_run
@@ -70,45 +70,47 @@
 //! | `consensus`, `stores`, `epidemic`, `messaging`, `coordination`, `services` | one family of built-in [`models`] each |
 //! | `programs` | `squall test` and the supervisor, which run programs in other languages |
 
+#![warn(missing_docs)]
+
 /// Prints a line to standard error with control characters made visible. Unlike `eprintln!`, ignores write errors
 /// instead of panicking.
 macro_rules! say {
     ($($words:tt)*) => {{
         use std::io::Write as _;
-        let _ = writeln!(std::io::stderr(), "{}", scenarios::__private::visible(&format!($($words)*)));
+        let _ = writeln!(std::io::stderr(), "{}", scenarios::format::escape::visible(&format!($($words)*)));
     }};
 }
 
+pub mod checks;
 #[cfg(feature = "cli")]
 mod cli;
 #[cfg(feature = "cli")]
 mod commands;
-#[doc(hidden)]
-mod compat;
+#[cfg(feature = "cli")]
+mod conversion;
 mod findings;
 mod input;
+pub mod models;
 #[cfg(feature = "cli")]
 mod out_dir;
 pub mod policy;
 pub mod prelude;
+mod scenario;
+#[cfg(feature = "cli")]
+mod shards;
 pub mod sim;
+pub mod sim_core;
 #[cfg(feature = "cli")]
 mod study;
 #[cfg(feature = "cli")]
 mod terminal;
 pub mod testing;
 
-pub use checks;
-pub use models;
-pub use scenarios::details::Extension;
-pub use scenarios::{Scenario, register, settings};
-pub use sim_core;
+pub use scenarios::format::schema::registry::{Extension, register};
 
 #[cfg(feature = "cli")]
 pub use crate::commands::command_line;
-#[doc(hidden)]
-#[deprecated]
-pub use crate::compat::*;
+pub use crate::scenario::Scenario;
 
 /// Defines a `main` function that runs Squall's command line with the given models, checks and metrics in addition to
 /// the built-in ones: `squall::main!(MyModel, MyCheck);`.

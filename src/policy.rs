@@ -26,9 +26,12 @@
 //!
 //! A scenario then says `RetryBy(rust: "Linear", params: {"step": "50ms"})` among its `policies`.
 
-#[doc(inline)]
-pub use sim_core::__private::custom_policy::{
-    Admission, Arrival, Candidate, Completion, FailedAttempt, NamedPolicy, Params, Policy, Response, Result,
-    ServiceLoad,
-};
 pub use sim_core::Rng;
+#[doc(inline)]
+pub use sim_core::policy::custom::inputs::{
+    Arrival, Candidate, Completion, FailedAttempt, Response, ServiceLoad,
+};
+#[doc(inline)]
+pub use sim_core::policy::custom::interface::{Admission, Policy, Result};
+#[doc(inline)]
+pub use sim_core::policy::custom::registry::{NamedPolicy, Params};

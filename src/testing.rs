@@ -22,18 +22,26 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::sync::atomic::AtomicBool;
 
+use bugs::regressions::recheck;
+use bugs::regressions::{Failing, Failure, Recheck, Regressions};
 use checks::verdict::Verdict;
-use models::Model;
-use scenarios::__private::replay::command;
-use scenarios::__private::{
-    Capsule, CheckSpec, Expect, Explored, Failing, Failure, Nondeterminism, Outcome, Recheck, Regressions,
-    SEED_VARIABLE, SeedRun, ValidScenario, attempt, determinism, explore_with_caveats, input, limits,
-    only_seed, panics, registry, replay,
-};
-use scenarios::{Campaign, CheckResult, Exploration, Seeds};
-use sim_core::__private::counted;
+use models::interface::Model;
+use scenarios::campaigns::Campaign;
+use scenarios::campaigns::seeds::Seeds;
+use scenarios::campaigns::test_seed::{SEED_VARIABLE, only_seed};
+use scenarios::explore::{Exploration, Explored, SeedRun, explore_with_caveats};
+use scenarios::format::capsule::Capsule;
+use scenarios::format::schema::{CheckSpec, Expect, registry};
+use scenarios::format::validated::ValidScenario;
+use scenarios::format::{input, limits};
+use scenarios::runner::determinism::{self, Nondeterminism};
+use scenarios::runner::replay::{self, command};
+use scenarios::runner::verdicts::CheckResult;
+use scenarios::runner::{Outcome, attempt, panics};
+use sim_core::types::number::counted;
 
 use crate::findings::{Finding, findings, recheck_warning};
+use crate::{Scenario, sim};
 
 /// Runs a scenario file with seeds 1 to `seeds`, after applying `overrides` such as `cluster.nodes=5`. `M` is the
 /// custom model that the file uses. A relative path is resolved from the crate's root.
@@ -43,14 +51,14 @@ use crate::findings::{Finding, findings, recheck_warning};
 /// # Panics
 /// Panics if the file cannot be read, the model is not deterministic, a saved run or a run near it still fails, or the
 /// results differ from the scenario's expectation.
-pub fn check<M: Model>(scenario: &str, overrides: &[&str], seeds: u64) -> Exploration {
+pub fn check<M: Model>(scenario: &str, overrides: &[&str], seeds: u64) -> sim::Exploration {
     registry::add::<M>();
     let overrides: Vec<String> = overrides.iter().map(ToString::to_string).collect();
     check_named(scenario, &overrides, seeds)
 }
 
-pub(crate) fn check_named(scenario: &str, overrides: &[String], seeds: u64) -> Exploration {
-    let loaded = scenarios::__private::load(scenario, overrides).unwrap_or_else(|reason| panic!("{reason}"));
+pub(crate) fn check_named(scenario: &str, overrides: &[String], seeds: u64) -> sim::Exploration {
+    let loaded = scenarios::resolve::load(scenario, overrides).unwrap_or_else(|reason| panic!("{reason}"));
     if let Some(seed) = only_seed().filter(|_| input::is_text(scenario)) {
         println!("{}", replay::whole_trace(&loaded, seed));
     }
@@ -69,7 +77,7 @@ pub(crate) fn check_named(scenario: &str, overrides: &[String], seeds: u64) -> E
 /// # Panics
 /// Panics if the scenario is invalid, the model is not deterministic, or the results differ from the scenario's
 /// expectation.
-pub fn check_scenario<M: Model>(name: &str, scenario: &scenarios::Scenario, seeds: u64) -> Exploration {
+pub fn check_scenario<M: Model>(name: &str, scenario: &Scenario, seeds: u64) -> sim::Exploration {
     registry::add::<M>();
     let loaded =
         ValidScenario::parse(name, &scenario.to_text(), &[]).unwrap_or_else(|reason| panic!("{reason}"));
@@ -92,7 +100,7 @@ pub fn check_capsule<M: Model>(text: &str) {
     let capsule = Capsule::parse(text, "capsule").unwrap_or_else(|reason| panic!("{reason}"));
     require(determinism::sample(&capsule.loaded, capsule.seed));
     let name = &capsule.loaded.name;
-    match capsule.recheck() {
+    match recheck(&capsule) {
         Recheck::Fails(failure) => {
             panic!("{name}\n\nseed {}\n{}", capsule.seed, describe_failure(&capsule, &failure));
         }
@@ -135,25 +143,25 @@ fn require(deterministic: Result<(), Nondeterminism>) {
     deterministic.unwrap_or_else(|reason| panic!("{reason}"));
 }
 
-fn explore_and_assert(loaded: &ValidScenario, seeds: u64, kept: Option<Regressions>) -> Exploration {
+fn explore_and_assert(loaded: &ValidScenario, seeds: u64, kept: Option<Regressions>) -> sim::Exploration {
     assert!(seeds > 0, "a test requires at least one seed");
     let seeds = only_seed().map_or(1..seeds.saturating_add(1), |seed| seed..seed.saturating_add(1));
     let stop = AtomicBool::new(false);
     let explored = explore_with_caveats(loaded, &Seeds::all(seeds), &mut Campaign::new(0, &(), &stop));
     let doubts = doubts(loaded, &explored);
-    let found = explored.found;
-    let findings = findings(loaded, &found);
+    let found = &explored.found;
+    let findings = findings(loaded, found);
     findings.iter().for_each(|finding| require(determinism::confirm(&finding.capsule)));
     if !found.as_expected {
         let kept = kept.map(|kept| save_regressions(kept, loaded, &findings)).unwrap_or_default();
         let doubts: String = doubts.iter().map(|(kind, text)| format!("{kind}: {text}\n")).collect();
-        panic!("{}{kept}{doubts}", report(loaded, &found, &findings));
+        panic!("{}{kept}{doubts}", report(loaded, found, &findings));
     }
     let test = test_name().unwrap_or_else(|| loaded.name.clone());
     for (kind, text) in doubts {
         say!("{kind} in {test}: {text}");
     }
-    found
+    sim::Exploration::of(loaded, explored)
 }
 
 /// The standard harness names each test's thread after the test.

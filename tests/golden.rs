@@ -10,11 +10,12 @@
 use std::fmt::Write as _;
 use std::path::PathBuf;
 
-use checks::__private::anomalies::describe_anomaly;
+use checks::consistency::anomalies::describe_anomaly;
 use checks::verdict::Verdict;
-use scenarios::__private::catalog::terms_named;
-use scenarios::__private::{Notation, ValidScenario, convert, run};
-use scenarios::RunOptions;
+use scenarios::catalog::terms_named;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{RunOptions, run};
+use squall::conversion::{Notation, convert};
 
 const SEEDS: [u64; 3] = [1, 2, 3];
 
@@ -26,7 +27,7 @@ const SAMPLE_EVENTS_MAX: u64 = 30_000;
 
 /// Returns one line per seed with the seed, fingerprint, event count and verdict.
 fn lines(name: &str, seeds: &[u64]) -> String {
-    let ron = scenarios::__private::library::text(name).expect("a library scenario");
+    let ron = scenarios::format::library::text(name).expect("a library scenario");
     let mut text = String::new();
     // Each seed reads the scenario in another notation.
     for (&seed, notation) in seeds.iter().zip([Notation::Ron, Notation::Yaml, Notation::Json]) {
@@ -87,7 +88,7 @@ fn a_part_does_what_it_always_did(part: usize) {
     let seeds = if update.is_none() { checked_seeds() } else { &SEEDS };
     let is_sample = cfg!(debug_assertions) && update.is_none() && only.is_none();
     let mut complaints = Vec::new();
-    for name in scenarios::__private::library::names().into_iter().filter(is_one).skip(part).step_by(PARTS) {
+    for name in scenarios::format::library::names().into_iter().filter(is_one).skip(part).step_by(PARTS) {
         let path = file(name);
         let then = std::fs::read_to_string(&path).unwrap_or_default();
         let events: u64 = then.split_whitespace().nth(2).and_then(|events| events.parse().ok()).unwrap_or(0);
@@ -141,7 +142,7 @@ fn no_golden_file_is_left_without_its_scenario() {
                 path.file_name().expect("a name").display()
             );
             assert!(
-                scenarios::__private::library::text(&name).is_some(),
+                scenarios::format::library::text(&name).is_some(),
                 "{name} is no scenario of the library"
             );
         }

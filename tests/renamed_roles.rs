@@ -5,12 +5,17 @@
 
 use std::ops::ControlFlow;
 
-use models::__private::{chain, lock, log, paxos, pbft, primary_backup, queue, raft, services, zab};
-use reports::__private::{Player, PlayerData, Run};
-use reports::Finding;
-use scenarios::__private::recording::WholeRecording;
-use scenarios::__private::{ModelSpec, ValidScenario, run};
-use scenarios::RunOptions;
+use models::consensus::{paxos, pbft, raft, zab};
+use models::coordination::lock;
+use models::messaging::{log, queue};
+use models::services;
+use models::stores::{chain, primary_backup};
+use reports::data::{Finding, Run};
+use reports::pages::player::{Player, PlayerData};
+use scenarios::format::schema::ModelSpec;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::recording::WholeRecording;
+use scenarios::runner::{RunOptions, run};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use squall::prelude::{
@@ -262,13 +267,13 @@ fn results(loaded: &ValidScenario, wording: &Wording) -> Results {
         let names = wording.roles.iter().zip(USUAL.roles);
         names.fold(text.to_string(), |text, (renamed, usual)| text.replace(renamed, usual))
     };
-    let steps = scenarios::__private::story(loaded, &outcome, failed).steps;
+    let steps = bugs::explain::story(loaded, &outcome, failed).steps;
     let diagnosis = steps.iter().map(|step| (step.line, usual(&step.text))).collect();
 
     let findings =
         [Finding { check: failed.name.clone(), verdict: failed.verdict.clone(), detail: String::new() }];
     let shown = Run { findings: &findings, ..Run::of(&outcome.record) };
-    let timeline = reports::__private::timeline(&shown);
+    let timeline = reports::charts::timeline::timeline(&shown);
     // Ignore labels and their white backgrounds, because their number depends on the length of the labels' texts.
     let shapes = timeline.split('<').filter(|element| !element.starts_with("text"));
     let fills = shapes.filter_map(|shape| shape.split_once(" fill=\"")?.1.split('"').next());
@@ -325,7 +330,7 @@ fn built_in_models_declare_their_roles_and_label_only_their_messages() {
         }
     }
     check::<chain::Chain>();
-    check::<models::Plumtree>();
+    check::<models::epidemic::gossip::plumtree::Plumtree>();
     check::<lock::LockService>();
     check::<log::PartitionedLog>();
     check::<paxos::Paxos>();

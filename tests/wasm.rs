@@ -31,7 +31,7 @@ fn root() -> PathBuf {
 fn missing() -> Option<(&'static str, &'static str)> {
     let engine = std::fs::read_to_string(root().join("reports/player/built/engine.txt")).unwrap_or_default();
     // The ID gains a suffix if another test of this process registers a model or admits a program.
-    if !engine.lines().next().is_some_and(|build| scenarios::build().starts_with(build)) {
+    if !engine.lines().next().is_some_and(|build| scenarios::format::build_id::build().starts_with(build)) {
         return Some(("engine", "the player's engine is missing or stale; run: cargo xtask engine"));
     }
     let node = Command::new("node").arg("--version").output();
@@ -41,7 +41,7 @@ fn missing() -> Option<(&'static str, &'static str)> {
 /// Returns one line per scenario with its golden fingerprint for seed 1.
 fn golden() -> Vec<String> {
     let mut list = Vec::new();
-    for name in scenarios::__private::library::names() {
+    for name in scenarios::format::library::names() {
         let text =
             std::fs::read_to_string(root().join(format!("tests/golden/{name}.txt"))).unwrap_or_default();
         let mut words = text.lines().next().unwrap_or("").split(' ').skip(1);

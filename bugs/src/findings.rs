@@ -3,15 +3,16 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use crate::campaigns::folder::Folder;
-use crate::campaigns::log::{RUNS, WORLDS};
-use crate::campaigns::log_format::{Builds, Lines};
-use crate::campaigns::manifest::RunManifest;
-use crate::format::error::ScenarioError;
-use crate::format::validated::ValidScenario;
-use crate::search::explore::{LoggedRun, PANIC};
-use crate::search::hunt::Hunt;
-use crate::search::hunt::shard::HUNTS;
+use scenarios::campaigns::folder::Folder;
+use scenarios::campaigns::log::{RUNS, WORLDS};
+use scenarios::campaigns::log_format::{Builds, Lines};
+use scenarios::campaigns::manifest::RunManifest;
+use scenarios::explore::{LoggedRun, PANIC};
+use scenarios::format::error::ScenarioError;
+use scenarios::format::validated::ValidScenario;
+
+use crate::hunt::Hunt;
+use crate::hunt::shard::HUNTS;
 
 /// Summary of the runs logged in an output directory.
 #[derive(Clone, Debug, Default)]

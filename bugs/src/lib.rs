@@ -1,12 +1,12 @@
-//! Searches for failing runs. `explore` tries seeds, `hunt` adds faults, `shrink` reduces a failure, and `regressions`
-//! stores it.
+//! Finds a failing run, makes it small, and explains it. This crate is internal, and has no stable API.
+//!
+//! `hunt` adds faults to a scenario, `shrink` reduces a failure, `explain` tells its story, and `regressions` stores it.
 
-pub(crate) mod explore;
-pub(crate) mod findings;
-mod hidden;
-pub(crate) mod hunt;
-pub(crate) mod regressions;
-pub(crate) mod shrink;
+pub mod explain;
+pub mod findings;
+pub mod hunt;
+pub mod regressions;
+pub mod shrink;
 #[cfg(feature = "programs")]
-pub(crate) mod suite;
-pub(crate) mod verify;
+pub mod suite;
+pub mod verify;

@@ -1,17 +1,16 @@
 //! A file of named tests with points, with which a course grades programs.
 
+use scenarios::format::error::ScenarioError;
+use scenarios::format::schema::CheckSpec;
+use scenarios::syntax::Document;
 use serde::{Deserialize, Serialize};
-use sim_core::__private::{ClientConfig, PlannedFault};
 use sim_core::Describe;
-
-use crate::format::error::ScenarioError;
-use crate::format::schema::CheckSpec;
-use crate::syntax::Document;
+use sim_core::clients::ClientConfig;
+use sim_core::faults::PlannedFault;
 
 /// The tests of an assignment.
 #[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Suite {
     /// Options of `squall test` that precede those of each test. Default: none.
     #[serde(default, skip_serializing_if = "String::is_empty")]
@@ -23,7 +22,6 @@ pub struct Suite {
 /// One test. It earns its points if every check passes with every seed.
 #[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct SuiteTest {
     /// Name that students see.
     pub name: String,

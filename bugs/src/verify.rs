@@ -3,20 +3,19 @@
 
 use std::path::PathBuf;
 
+use scenarios::campaigns::folder::Folder;
+use scenarios::campaigns::log::{RUNS, WORLDS};
+use scenarios::campaigns::log_format::{Builds, Lines};
+use scenarios::campaigns::manifest::{ManifestEntry, RUN_MANIFEST, RunManifest};
+use scenarios::campaigns::seeds::Seeds;
+use scenarios::campaigns::{Campaign, LoggedSummary, Summarize};
+use scenarios::explore::LoggedRun;
+use scenarios::format::build_id::{VERSION, build, program};
+use scenarios::format::capsule::Capsule;
+use scenarios::format::error::ScenarioError;
+use scenarios::format::escape::file_argument;
+use scenarios::runner::replay::command;
 use serde_json::{Value, json};
-
-use crate::campaigns::folder::Folder;
-use crate::campaigns::log::{RUNS, WORLDS};
-use crate::campaigns::log_format::{Builds, Lines};
-use crate::campaigns::manifest::{ManifestEntry, RUN_MANIFEST, RunManifest};
-use crate::campaigns::seeds::Seeds;
-use crate::campaigns::{Campaign, LoggedSummary, Summarize};
-use crate::format::build_id::{VERSION, build, program};
-use crate::format::capsule::Capsule;
-use crate::format::error::ScenarioError;
-use crate::format::escape::file_argument;
-use crate::runner::replay::command;
-use crate::search::explore::LoggedRun;
 
 /// A rerun whose result differs from the logged result.
 #[derive(Clone, Debug, PartialEq)]

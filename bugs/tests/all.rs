@@ -1,9 +1,6 @@
-//! Tests of the tools that run a scenario many times.
+//! All integration tests of this crate, in one binary.
 
-mod advise;
 mod causes;
-mod deadlines;
 mod hunting;
 mod outage_stories;
-mod pairing;
 mod shrinking;

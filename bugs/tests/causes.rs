@@ -2,15 +2,21 @@
 
 use std::ops::ControlFlow;
 
-use checks::__private::findings::Kind;
-use models::__private::Contents;
-use models::{Cluster, LockService, Model, Raft, Replicas, Replication, SurvivingWrites};
-use scenarios::__private::{
-    Budget, Capsule, ModelSpec, Narrative, STEPS_MAX, ValidScenario, load, narrate, run,
-};
-use scenarios::RunOptions;
+use bugs::explain::{Budget, Narrative, STEPS_MAX, narrate};
+use checks::findings::Kind;
+use models::consensus::raft::Raft;
+use models::coordination::lock::LockService;
+use models::interface::surviving_writes::SurvivingWrites;
+use models::interface::{Cluster, Contents, Model, Replicas};
+use models::stores::primary_backup::Replication;
+use scenarios::format::capsule::Capsule;
+use scenarios::format::schema::ModelSpec;
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
+use scenarios::runner::{RunOptions, run};
 use serde::{Deserialize, Serialize};
-use sim_core::__private::{Shape, Step};
+use sim_core::engine::observer::Step;
+use sim_core::types::describe::Shape;
 use sim_core::{Describe, Node, NodeGroup, Observer, Peer, Time, Violation};
 
 /// A model without `terminology`, `inspect` and `involved`.
@@ -21,8 +27,8 @@ struct Bare<M>(M);
 struct BareInvariants<I>(I);
 
 impl<N: Node, I: Observer<N>> Observer<N> for BareInvariants<I> {
-    fn on_engine_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
-        self.0.on_engine_step(step)
+    fn after(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+        self.0.after(step)
     }
 
     fn involved(&self) -> Option<sim_core::Involved> {
@@ -202,7 +208,7 @@ fn a_repeated_refusal_and_a_harmless_late_message_are_no_causes() {
 #[test]
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_fault_that_only_shifts_the_timing_is_no_cause() {
-    let text = include_str!("../../../tests/stories/calm/early-reads.ron");
+    let text = include_str!("../../tests/stories/calm/early-reads.ron");
     let crash = r#"faults+=(when: On(event: Sends("vote"), times: 1), target: Cause, fault: Crash(LoseUnsynced), duration: "100ms")"#;
     let pause = r#"faults+=(when: At("900ms"), target: Role("leader"), fault: Pause, duration: "300ms")"#;
     let reseed = r#"interventions=[Reseed(entity: All, from: "905ms", seed: 1)]"#;

@@ -3,12 +3,15 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use scenarios::__private::exhaustive::Search;
-use scenarios::__private::{
-    Bug, Capsule, Changed, Hunt, HuntOptions, ROUND, Regressions, Strategy, ValidScenario, find, hunt,
-    hunt_with, load, run, search, with_jobs,
-};
-use scenarios::RunOptions;
+use bugs::hunt::exhaustive::{Search, search};
+use bugs::hunt::{Bug, Changed, Hunt, HuntOptions, ROUND, Strategy, find, hunt, hunt_with};
+use bugs::regressions::Regressions;
+use bugs::regressions::failure_of;
+use scenarios::format::capsule::Capsule;
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
+use scenarios::runner::parallel::with_jobs;
+use scenarios::runner::{RunOptions, run};
 
 fn with(name: &str, set: &[&str]) -> ValidScenario {
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();
@@ -139,13 +142,12 @@ fn a_deep_bug_is_found_from_an_ordinary_scenario() {
     // This seed keeps the test short. Most seeds need some hundreds of runs.
     let bug = find(&loaded, 600_001, 5_000, &mut |_| true).expect("a hunt").expect("a failure");
     let capsule = Capsule::parse(&bug.capsule.to_text(), "found").expect("a capsule");
-    assert!(capsule.failure().is_some(), "{}", bug.detail);
-    let small =
-        scenarios::__private::shrink(&capsule.loaded, capsule.seed, None, &|_| {}, &AtomicBool::new(false));
+    assert!(failure_of(&capsule).is_some(), "{}", bug.detail);
+    let small = bugs::shrink::shrink(&capsule.loaded, capsule.seed, None, &|_| {}, &AtomicBool::new(false));
     let terms = small.expect("it fails").outcome.record.statuses.iter().map(|status| status.epoch).max();
     assert!(terms <= Some(10), "{terms:?} terms");
     let fixed = ValidScenario::parse("fixed", &capsule.loaded.text, &["model.Raft.bug=None".into()]);
-    assert!(Capsule { loaded: fixed.expect("a scenario"), ..capsule }.failure().is_none());
+    assert!(failure_of(&Capsule { loaded: fixed.expect("a scenario"), ..capsule }).is_none());
 }
 
 #[test]

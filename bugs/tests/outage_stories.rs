@@ -1,9 +1,10 @@
 //! Tests of the stories of outages, and of values that are lost, repeated or reordered.
 
-use scenarios::__private::{
-    Budget, Narrative, ReplayOptions, STEPS_MAX, TraceFormat, ValidScenario, load, narrate, run, write_trace,
-};
-use scenarios::RunOptions;
+use bugs::explain::{Budget, Narrative, STEPS_MAX, narrate};
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
+use scenarios::runner::replay::{ReplayOptions, TraceFormat, write_trace};
+use scenarios::runner::{RunOptions, run};
 use serde_json::{Value, json};
 
 /// Three Raft servers under a light load. The tests add faults and checks.

@@ -3,13 +3,15 @@
 use std::cell::Cell;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use bugs::explain::diagnose::diagnose;
+use bugs::shrink::{STEPS, ShrinkProgress, Shrunk, shrink};
 use checks::verdict::Verdict;
-use scenarios::__private::{
-    Capsule, Outcome, STEPS, ShrinkProgress, Shrunk, ValidScenario, diagnose, load, run, shrink,
-};
-use scenarios::RunOptions;
-use sim_core::__private::{Change, Entity};
+use scenarios::format::capsule::Capsule;
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
+use scenarios::runner::{Outcome, RunOptions, run};
 use sim_core::SimDuration;
+use sim_core::faults::intervention::{Change, Entity};
 
 static GO_ON: AtomicBool = AtomicBool::new(false);
 
@@ -180,12 +182,9 @@ fn the_kind_of_anomaly_stays() {
 #[test]
 fn a_fault_after_the_failure_does_not_keep_the_run_long() {
     let mut loaded = loaded("raft/local-reads", &[]);
-    let late = sim_core::__private::Trigger::At(loaded.scenario.run.duration);
-    let pause = sim_core::__private::PlannedFault::new(
-        late,
-        sim_core::Target::One,
-        sim_core::__private::Fault::Pause,
-    );
+    let late = sim_core::faults::Trigger::At(loaded.scenario.run.duration);
+    let pause =
+        sim_core::faults::PlannedFault::new(late, sim_core::Target::One, sim_core::faults::Fault::Pause);
     loaded.scenario.faults.push(pause.lasting(SimDuration::ms(1)));
     let stop = AtomicBool::new(false);
     let after_first_step = |progress: ShrinkProgress<'_>| {

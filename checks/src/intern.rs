@@ -5,8 +5,8 @@
 use std::hash::{BuildHasherDefault, Hasher};
 
 use indexmap::IndexMap;
-use sim_core::__private::IntIndex;
 use sim_core::Key;
+use sim_core::collections::int_index::IntIndex;
 
 /// An insertion-ordered map with a deterministic hasher.
 pub(crate) type Table<K, V> = IndexMap<K, V, BuildHasherDefault<FoldHasher>>;

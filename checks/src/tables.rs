@@ -5,7 +5,8 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use sim_core::__private::{Record, Series};
+use sim_core::records::Record;
+use sim_core::records::series::Series;
 use sim_core::{Outcome, Peer, Time};
 
 use crate::metric::critical_path;

@@ -106,7 +106,3 @@ impl Verdict {
         matches!(self, Verdict::Fail(_))
     }
 }
-
-#[doc(hidden)]
-#[deprecated]
-pub use crate::compat::verdict::*;

@@ -7,7 +7,7 @@ mod consumed;
 mod linearizability_corpora;
 mod scripts;
 mod services;
-#[path = "../../../tests/common/skip.rs"]
+#[path = "../../tests/common/skip.rs"]
 mod skip;
 mod transactional;
 mod written;

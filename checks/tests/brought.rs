@@ -1,8 +1,8 @@
 //! Tests of user-supplied history files. Reformatting by other tools, editors or scripts must not change the verdict,
 //! and unsuitable input must be rejected or reported.
 
-use checks::__private::{NilReads, Query, QueryArgs, Reading};
-use checks::{Format, ReadOptions, read_history};
+use checks::histories::{Format, NilReads, ReadOptions, Reading, read_history};
+use checks::query::{Query, QueryArgs};
 
 pub(super) fn read(bytes: &[u8], options: &ReadOptions) -> Result<Reading, String> {
     read_history("test", bytes, options).map_err(|error| error.to_string())

@@ -3,8 +3,10 @@
 
 use std::io::Write;
 
-use checks::__private::{Bounds, Query, QueryArgs, read_bytes, write_json_lines};
-use checks::{FormatError, ParsedHistory, ReadOptions, write_jepsen_edn};
+use checks::histories::{
+    FormatError, ParsedHistory, ReadOptions, read_bytes, write_jepsen_edn, write_json_lines,
+};
+use checks::query::{Bounds, Query, QueryArgs};
 use proptest::prelude::{ProptestConfig, any, prop};
 use proptest::proptest;
 

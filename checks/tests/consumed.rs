@@ -1,10 +1,9 @@
 //! Tests of the consumer group effects check: hand-written runs, and random runs compared with a pairwise check of the
 //! definition.
 
-use checks::__private::DeliveryGuarantee;
-use checks::__private::consumed::check_run;
+use checks::consistency::workloads::consumed::{DeliveryGuarantee, check_run};
 use checks::verdict::Verdict;
-use sim_core::__private::{NodeInfo, Record};
+use sim_core::records::{NodeInfo, Record};
 use sim_core::{
     Answer, Call, Entry, Key, Measure, Operation, Outcome, Peer, Reason, Rng, SimDuration, Time, Value,
 };

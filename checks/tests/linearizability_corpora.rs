@@ -3,14 +3,14 @@
 
 use std::path::{Path, PathBuf};
 
-use checks::__private::linearizability::{Model, check};
+use checks::consistency::linearizability::{Model, Options, check};
+use checks::histories::{ReadOptions, read_file};
 use checks::verdict::Verdict;
-use checks::{Options, ReadOptions, read_file};
 
 use crate::skip;
 
 fn corpora() -> Option<PathBuf> {
-    let beside = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/corpora");
+    let beside = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/corpora");
     beside.join("linearizability.tsv").is_file().then_some(beside)
 }
 

@@ -1,8 +1,8 @@
 //! Tests of histories that scripts and clients log in their own style. Input that cannot be checked must be reported as
 //! such, never as a violation.
 
-use checks::__private::{Bounds, Query, QueryArgs, operation_word, unread_fields};
-use checks::ReadOptions;
+use checks::histories::{ReadOptions, operation_word, unread_fields};
+use checks::query::{Bounds, Query, QueryArgs};
 use sim_core::SimDuration;
 
 use super::brought::{ask, edn, read};

@@ -1,8 +1,8 @@
 //! Tests of the metrics of a service graph.
 
-use checks::__private::service_of;
-use sim_core::__private::{NodeInfo, Record};
+use checks::metric::services::service_of;
 use sim_core::Peer;
+use sim_core::records::{NodeInfo, Record};
 
 #[test]
 fn services_whose_names_end_in_a_digit_stay_apart() {

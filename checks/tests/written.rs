@@ -4,8 +4,7 @@
 use std::io::Write as _;
 use std::process::{Command, Stdio};
 
-use checks::__private::{KeyNames, read_bytes, write_json_lines};
-use checks::{ReadOptions, write_jepsen_edn};
+use checks::histories::{KeyNames, ReadOptions, read_bytes, write_jepsen_edn, write_json_lines};
 use sim_core::{Answer, Call, Entry, History, Operation, Outcome, Reason, Time, Value};
 
 use crate::skip;
@@ -91,7 +90,7 @@ fn another_reader_of_edn_agrees() {
     let python = || {
         let mut python = Command::new("python3");
         // `.ci/run` installs the parser here.
-        python.env("PYTHONPATH", concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/edn_format"));
+        python.env("PYTHONPATH", concat!(env!("CARGO_MANIFEST_DIR"), "/../target/edn_format"));
         python
     };
     let has = python().args(["-c", "import edn_format"]).stderr(Stdio::null()).status();

@@ -2,12 +2,16 @@
 //! `cargo bench -p squall-models --bench service`. Add `-- N` for N thousand requests. It prints only counts; use
 //! the shell's `time` to time it.
 
-use models::__private::{Edge, ServiceSpec, Step};
-use models::{Cluster, Model, Service};
-use sim_core::__private::clients::RetryConfig;
-use sim_core::__private::{
-    Arrivals, Backoff, ClientConfig, KeyDistribution, LinkRngScope, OperationKind, Values, WorldConfig,
-};
+use models::interface::{Cluster, Model};
+use models::services::Service;
+use models::services::settings::{Edge, ServiceSpec, Step};
+use sim_core::clients::ClientConfig;
+use sim_core::clients::load::Arrivals;
+use sim_core::clients::retry::RetryConfig;
+use sim_core::clients::workload::{KeyDistribution, OperationKind, Values};
+use sim_core::engine::WorldConfig;
+use sim_core::env::network::LinkRngScope;
+use sim_core::policy::backoff::Backoff;
 use sim_core::{
     ClockConfig, DiskConfig, Distribution, LinkConfig, Load, NetworkConfig, ProcessorConfig, Rate, Routing,
     Schedule, SimDuration, Time, WorkloadConfig, World,

@@ -1,7 +1,6 @@
 //! Tests of chain replication, organised by the sections of the paper.
 
-use models::__private::chain::Timer;
-use models::Chain;
+use models::stores::chain::{Chain, Timer};
 use sim_core::{Peer, Reply, SimDuration, Value};
 
 use crate::common::stage::{Stage, done};

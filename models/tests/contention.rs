@@ -1,8 +1,8 @@
 //! Reproduces the AWS study "Exponential Backoff and Jitter".
 
-use models::__private::Contention;
-use models::__private::ContentionNode;
-use sim_core::__private::{Backoff, Jitter, WorldConfig};
+use models::coordination::contention::{Contention, ContentionNode};
+use sim_core::engine::WorldConfig;
+use sim_core::policy::backoff::{Backoff, Jitter};
 use sim_core::{Distribution, LinkConfig, SimDuration, Time, World};
 
 /// Returns the mean completion time in ms and the mean number of calls for ten contenders, over 1,000 seeds.

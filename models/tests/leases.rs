@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use models::__private::{Commit, Member};
-use models::{Cluster, Model, Replication};
-use sim_core::__private::{Fault, FaultSpec, Trigger, WorldConfig};
+use models::interface::{Cluster, Model};
+use models::stores::primary_backup::{Commit, Member, Replication};
+use sim_core::engine::WorldConfig;
+use sim_core::faults::{Fault, FaultSpec, Trigger};
 use sim_core::{
     ClockConfig, Crash, DiskConfig, Distribution, LinkConfig, ProcessorConfig, Rate, SimDuration, Target,
     Time, World,

@@ -1,8 +1,7 @@
 //! Tests of the partitioned log against Kafka's documentation and improvement proposals (KIPs).
 
-use models::__private::log::Timer;
-use models::__private::{Acks, Cleanup, Truncation};
-use models::PartitionedLog;
+use models::messaging::log::cleanup::config::Cleanup;
+use models::messaging::log::{Acks, PartitionedLog, Timer, Truncation};
 use sim_core::{Reply, SimDuration, Value};
 
 use crate::common::stage::{Stage, done};

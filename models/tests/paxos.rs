@@ -1,8 +1,6 @@
 //! Tests of Multi-Paxos, organised by the sections of "Paxos Made Simple".
 
-use models::__private::Proposers;
-use models::__private::paxos::{Bug, Timer};
-use models::Paxos;
+use models::consensus::paxos::{Bug, Paxos, Proposers, Timer};
 use sim_core::{Peer, Reply, Value};
 
 use crate::common::stage::{Stage, done};

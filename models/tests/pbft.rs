@@ -1,9 +1,8 @@
 //! Tests of PBFT, organised by the sections of the paper. The first 3f + 1 nodes are replicas, and the next node runs
 //! the client library.
 
-use models::__private::pbft::Timer;
-use models::__private::{ByzantineBehavior, Liar};
 use models::Pbft;
+use models::consensus::pbft::{ByzantineBehavior, Liar, Timer};
 use sim_core::{Peer, Reply, Value};
 
 use crate::common::stage::{Stage, done};

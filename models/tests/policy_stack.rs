@@ -3,10 +3,15 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::policy::RetryConfig;
-use sim_core::__private::{
-    Backoff, BreakerConfig, BudgetConfig, BulkheadConfig, Call, CancelReason, HedgeConfig, HedgeDelay, Layer,
-    LeakyBucketConfig, Outcome, PolicyAction, PolicyActions, Stack, TiedRequest, Token, TripCondition,
+use sim_core::policy::backoff::Backoff;
+use sim_core::policy::breaker::{BreakerConfig, TripCondition};
+use sim_core::policy::bucket::LeakyBucketConfig;
+use sim_core::policy::budget::BudgetConfig;
+use sim_core::policy::bulkhead::BulkheadConfig;
+use sim_core::policy::hedge::{HedgeConfig, HedgeDelay};
+use sim_core::policy::retry::RetryConfig;
+use sim_core::policy::{
+    Call, CancelReason, Layer, Outcome, PolicyAction, PolicyActions, Stack, TiedRequest, Token,
 };
 use sim_core::{Rate, Rng, SimDuration, Time};
 

@@ -1,8 +1,6 @@
 //! Tests of the task queue against the RabbitMQ and Amazon SQS guides.
 
-use models::__private::queue::TaskQueue;
-use models::__private::queue::Timer;
-use models::__private::{Acknowledge, Promote, Queue};
+use models::messaging::queue::{Acknowledge, Promote, Queue, TaskQueue, Timer};
 use sim_core::{Reply, SimDuration, Value};
 
 use crate::common::stage::{Stage, done};

@@ -1,7 +1,6 @@
 //! Tests of transactions across services, with crashes between protocol steps.
 
-use models::__private::transaction::Timer;
-use models::__private::{Protocol, Publish, ReplyPoint, Transactions};
+use models::coordination::transaction::{Protocol, Publish, ReplyPoint, Timer, Transactions};
 use sim_core::{Reply, Value};
 
 use crate::common::stage::{Stage, done};
@@ -90,7 +89,7 @@ fn a_saga_goes_on_after_its_coordinator_has_restarted() {
 
 #[test]
 fn the_released_settings_run_the_same_nodes() {
-    let mut stage = Stage::new(&models::Transactions::default(), 4);
+    let mut stage = Stage::new(&models::coordination::transaction::Transactions::default(), 4);
     let request = stage.append(0, 7);
     stage.deliver();
     assert_eq!(stage.replies_to(request), [(0, Reply::done())]);

@@ -3,10 +3,18 @@
 
 use std::path::{Path, PathBuf};
 
-use models::{
-    Chain, Contention, Crdt, LockService, Model, PartitionedLog, Paxos, Pbft, Quorum, Replication, TaskQueue,
-    Transactions, Zab, ZooKeeper,
-};
+use models::consensus::paxos::Paxos;
+use models::consensus::zab::{Zab, ZooKeeper};
+use models::coordination::contention::Contention;
+use models::coordination::lock::LockService;
+use models::coordination::transaction::Transactions;
+use models::epidemic::crdt::Crdt;
+use models::interface::Model;
+use models::messaging::log::PartitionedLog;
+use models::stores::chain::Chain;
+use models::stores::primary_backup::Replication;
+use models::stores::quorum::Quorum;
+use models::{Pbft, TaskQueue};
 
 /// Collects the source files under `folder`, excluding tests. `folder` may also be a single file.
 fn sources(folder: &Path, found: &mut Vec<PathBuf>) {
@@ -56,13 +64,16 @@ fn every_mark_of_the_sources_is_a_word() {
         &[&database, &failover, &primary, &replica, &sentinel, "kit/lease", "kit/wal/journal.rs"],
         9,
     );
-    holds::<models::Patroni>(&["stores/primary_backup/patroni", &replica, "kit/wal/journal.rs"], 8);
+    holds::<models::stores::primary_backup::patroni::Patroni>(
+        &["stores/primary_backup/patroni", &replica, "kit/wal/journal.rs"],
+        8,
+    );
     holds::<LockService>(&["coordination/lock", "kit/lease", "kit/wal/journal.rs"], 6);
     holds::<Chain>(&["stores/chain", "kit/wal/journal.rs"], 5);
     let paxos = ["acceptor", "learner", "proposer", "read", "server"]
         .map(|file| format!("consensus/paxos/{file}.rs"));
     holds::<Paxos>(&[&paxos[0], &paxos[1], &paxos[2], &paxos[3], &paxos[4], "kit/wal/journal.rs"], 6);
-    holds::<models::Synod>(&["consensus/paxos/synod", "kit/wal/journal.rs"], 6);
+    holds::<models::consensus::paxos::Synod>(&["consensus/paxos/synod", "kit/wal/journal.rs"], 6);
     holds::<PartitionedLog>(&["messaging/log", "kit/wal/journal.rs"], 11);
     holds::<Pbft>(&["consensus/pbft", "kit/wal/journal.rs"], 5);
     let zab = ["broadcast", "election", "recovery", "server"].map(|file| format!("consensus/zab/{file}.rs"));
@@ -71,6 +82,9 @@ fn every_mark_of_the_sources_is_a_word() {
     let [mirror, store, worker] =
         ["messaging/queue/mirror", "messaging/queue/store.rs", "messaging/queue/worker.rs"];
     holds::<TaskQueue>(&["messaging/queue/broker.rs", mirror, store, worker, "kit/wal/journal.rs"], 11);
-    holds::<models::RabbitMq>(&["messaging/queue/rabbitmq", mirror, store, worker, "kit/wal/journal.rs"], 15);
+    holds::<models::messaging::queue::rabbitmq::RabbitMq>(
+        &["messaging/queue/rabbitmq", mirror, store, worker, "kit/wal/journal.rs"],
+        15,
+    );
     holds::<Transactions>(&["coordination/transaction", "kit/wal/journal.rs"], 10);
 }

@@ -1,7 +1,6 @@
 //! Tests of Zab, organised by the phases of the paper, and of ZooKeeper's read modes.
 
-use models::__private::zab::{Reads, Timer};
-use models::Zab;
+use models::consensus::zab::{Reads, Timer, Zab};
 use sim_core::{Reply, Token, Value};
 
 use crate::common::stage::Stage;

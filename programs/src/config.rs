@@ -18,7 +18,6 @@ const COUNT_MAX: u32 = 1000;
 /// A program that speaks Maelstrom's protocol: JSON lines on standard input and output. Each node is one process.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Program {
     /// Path of the program, from the current folder, or the name of a command. It starts only with `--bin` or
     /// `--allow-programs` on the command line.
@@ -80,7 +79,6 @@ pub struct Program {
 /// Limits of a program.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct ProgramLimits {
     /// Real CPU time that a process may use before it waits or sends again; ten times as much at its start. Default: 2s.
     pub cpu: SimDuration,

@@ -8,7 +8,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::{env, fs};
 
 use serde::{Deserialize, Serialize};
-use sim_core::__private::content_hash;
+use sim_core::env::fingerprint::content_hash;
 use supervisor::Command;
 
 use crate::config::Program;

@@ -1,6 +1,6 @@
 //! Names a fault in the words of `--nemesis`, whose users have seen no list `faults`.
 
-use sim_core::__private::{Fault, PlannedFault, Trigger};
+use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::{Crash, PartitionShape, Target};
 
 pub(crate) fn name(planned: &PlannedFault) -> Option<String> {

@@ -3,41 +3,24 @@
 //! Each node hosts one process under the supervisor. The engine's clients invoke operations as for any model, and the
 //! host translates them to requests in JSON. Scenario files and `squall test` are the interface; this crate has no API.
 
-#[doc(hidden)]
-pub mod __private;
-mod checks;
-mod config;
-#[doc(hidden)]
-mod consent;
-mod diagnosis;
-mod exception;
+pub mod checks;
+pub mod config;
+pub mod consent;
+pub mod diagnosis;
+pub mod exception;
 mod fault_names;
-mod host;
-mod inputs;
-mod inspection;
-mod message;
+pub mod host;
+pub mod inputs;
+pub mod inspection;
+pub mod message;
 mod model;
 mod node;
-mod secrets;
+pub mod secrets;
 mod services;
 mod session;
-mod signs;
+pub mod signs;
 mod sources;
-mod starter;
-mod state;
-mod topology;
-mod workload;
-
-#[doc(hidden)]
-pub use crate::{
-    checks::{
-        Answered, Challenge, Echoes, FinalSum, Isolation, KafkaLogs, MajorityDecides, MajorityServes,
-        RECOVERY, SetFull, UniqueIds, ask,
-    },
-    config::Program,
-    diagnosis::shortened,
-    host::SETUP_TIMEOUT,
-    message::intern,
-    topology::BroadcastTopology,
-    workload::MaelstromWorkload,
-};
+pub mod starter;
+pub mod state;
+pub mod topology;
+pub mod workload;

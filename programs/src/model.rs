@@ -3,15 +3,19 @@
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use checks::__private::SERVER_MESSAGES;
-use models::__private::{
-    Capabilities, ClientRules, Exchanges, External, FaultWarnings, LiveNodes, Logged, Probes, ReadinessProbe,
-    TotalsProbe, Turn,
+use checks::metric::maelstrom::SERVER_MESSAGES;
+use models::interface::capabilities::{
+    Capabilities, ClientRules, FaultWarnings, LiveNodes, Probes, ReadinessProbe, TotalsProbe,
 };
-use models::{Cluster, Delays, Knob, Model, NodeState, StateView};
-use sim_core::__private::{
-    AnyMessage, AnyTimer, ClientConfig, Fault, MethodNames, PlannedFault, Record, Refiner, Step, Unready,
-};
+use models::interface::exchanges::{Exchanges, Logged, Turn};
+use models::interface::external::External;
+use models::interface::{Cluster, Delays, Knob, Model, NodeState, StateView};
+use sim_core::clients::{ClientConfig, Refiner};
+use sim_core::engine::nodes::any_node::{AnyMessage, AnyTimer};
+use sim_core::engine::observer::Step;
+use sim_core::faults::{Fault, PlannedFault};
+use sim_core::records::terminology::MethodNames;
+use sim_core::records::{Record, Unready};
 use sim_core::{
     Call, ConfigError, Crash, Involved, NodeGroup, Observer, Routing, SimDuration, Time, Violation,
 };
@@ -38,7 +42,7 @@ impl Observer<ProgramNode> for Watchdog {
         self.0.clone()
     }
 
-    fn on_engine_step(&mut self, step: &Step<'_, ProgramNode>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, ProgramNode>) -> ControlFlow<Violation> {
         let Some(ProgramNode::Host(host)) = step.states.get(step.node) else {
             return ControlFlow::Continue(());
         };

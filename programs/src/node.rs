@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sim_core::__private::ANY_KIND;
+use sim_core::types::vocabulary::ANY_KIND;
 use sim_core::{Context, Node, PayloadItem, Peer, Reply, Request, Value};
 
 use crate::host::{Ctx, Host, Timer};

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Component, Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use sim_core::__private::content_hash;
+use sim_core::env::fingerprint::content_hash;
 use supervisor::Command;
 
 /// Folders of installed libraries.

@@ -5,7 +5,6 @@ use sim_core::Describe;
 
 /// Shape of the graph in the `topology` message. It is only advice: every node can reach every other.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
-#[non_exhaustive]
 pub enum BroadcastTopology {
     /// A square grid, with up to four neighbours each.
     #[default]

@@ -3,9 +3,12 @@
 use checks::verdict::{Verdict, Witness, WitnessEdge};
 use proptest::collection::vec;
 use proptest::prelude::{Just, Strategy, any, prop_oneof, proptest};
-use reports::__private::{Run, distributions, run_page, run_pictures};
-use reports::{Distributions, Failure, Finding, MetricOverSeeds};
-use sim_core::__private::{FaultKind, Injection, NodeInfo, ProcessChange, ProcessEvent, Record};
+use reports::charts::run_charts::run_pictures;
+use reports::charts::studies::distributions::distributions;
+use reports::data::{Distributions, Failure, Finding, MetricOverSeeds, Run};
+use reports::pages::run::run_page;
+use sim_core::faults::FaultKind;
+use sim_core::records::{Injection, NodeInfo, ProcessChange, ProcessEvent, Record};
 use sim_core::{
     Answer, Call, Entry, Key, MicroOp, Operation, Outcome, Peer, Reason, StatusChange, Time, Value, Violation,
 };

@@ -2,15 +2,17 @@
 
 use std::path::{Path, PathBuf};
 
-use checks::__private::Better;
+use checks::metric::descriptor::Better;
 use checks::verdict::{Verdict, Witness};
-use reports::__private::{
-    ComparedMetric, ComparedPolicy, Comparison, Fleet, FleetFailure, LoadPoint, Mean, Measure,
-    Parameter as SweepParameter, PhaseTable, PlayerData, Point as SweepPoint, Run, Sensitivity, Source,
-    Stability, Sweep, TriggerThreshold, Unit,
-};
-use reports::{Distributions, Failure, Finding, MetricOverSeeds, ReportError};
-use sim_core::__private::Recording;
+use reports::data::comparison::{ComparedMetric, ComparedPolicy, Comparison};
+use reports::data::phases::{Mean, Measure, PhaseTable, Unit};
+use reports::data::stability::{LoadPoint, Stability, TriggerThreshold};
+use reports::data::sweep::{Parameter as SweepParameter, Point as SweepPoint, Sensitivity, Sweep};
+use reports::data::{Distributions, Failure, Finding, MetricOverSeeds, Run};
+use reports::pages::atomic_write::ReportError;
+use reports::pages::fleet::{Fleet, FleetFailure};
+use reports::pages::player::{PlayerData, Source};
+use sim_core::observers::recording::Recording;
 use sim_core::{Peer, SimDuration, Time, Violation};
 
 /// Text that breaks markup unless escaped: it closes an attribute, opens an element, and contains an entity, a control
@@ -62,14 +64,14 @@ fn run_pages_with_and_without_the_player() {
         duration: SimDuration::secs(1),
     };
     let source = Source { text: HOSTILE, overrides: &texts, build: HOSTILE };
-    check("run", |folder| reports::__private::write_run(&run, folder));
+    check("run", |folder| reports::pages::write_reports::write_run(&run, folder));
     let released = record.clone().into();
-    let run = reports::Run {
+    let run = reports::data::Run {
         findings: &findings,
         metrics: &metrics,
         replay: HOSTILE,
         about: HOSTILE,
-        ..reports::Run::of(&released)
+        ..reports::data::Run::of(&released)
     };
     check("live", |folder| reports::write_live(&run, &played, &source, folder));
 }
@@ -84,7 +86,7 @@ fn exploration_page() {
         replay: hostile(),
         curves: Vec::new(),
     };
-    check("exploration", |folder| reports::write_exploration(&input, folder));
+    check("exploration", |folder| reports::pages::write_studies::write_exploration(&input, folder));
 }
 
 #[test]
@@ -103,7 +105,7 @@ fn comparison_page() {
         replay: hostile(),
         phases: Some(PhaseTable { systems: vec![hostile()], phases: vec![hostile()], measures, seeds: 2 }),
     };
-    check("comparison", |folder| reports::__private::write_reports::write_comparison(&input, folder));
+    check("comparison", |folder| reports::pages::write_studies::write_comparison(&input, folder));
 }
 
 #[test]
@@ -129,7 +131,7 @@ fn sweep_page() {
         sensitivity: vec![Sensitivity { metric: hostile(), r_squared: None, parameters }],
         conclusions: vec![hostile()],
     };
-    check("sweep", |folder| reports::__private::write_reports::write_sweep(&input, folder));
+    check("sweep", |folder| reports::pages::write_studies::write_sweep(&input, folder));
 }
 
 #[test]
@@ -149,7 +151,7 @@ fn stability_page() {
         }],
         conclusions: vec![hostile()],
     };
-    check("stability", |folder| reports::__private::write_reports::write_stability(&input, folder));
+    check("stability", |folder| reports::pages::write_studies::write_stability(&input, folder));
 }
 
 #[test]
@@ -159,5 +161,5 @@ fn fleet_page() {
         FleetFailure { cause, detail, replay, player, commits: vec![hostile()], runs: 1, events: 1 };
     let fleet =
         Fleet { days: vec![(hostile(), 1, 1)], failures: vec![failure], commits: vec![(hostile(), 1, 1, 1)] };
-    assert_inert("the fleet page", &reports::__private::fleet_page(&fleet));
+    assert_inert("the fleet page", &reports::pages::fleet::fleet_page(&fleet));
 }

@@ -2,9 +2,14 @@
 //! or overlapping labels.
 
 use checks::verdict::{Verdict, Witness};
-use reports::__private::{Run, distributions, run_pictures, timeline, write_run};
-use reports::{Finding, write_exploration};
-use sim_core::__private::{Fault, FaultSpec, Record, Trigger};
+use reports::charts::run_charts::run_pictures;
+use reports::charts::studies::distributions::distributions;
+use reports::charts::timeline::timeline;
+use reports::data::{Finding, Run};
+use reports::pages::write_reports::write_run;
+use reports::pages::write_studies::write_exploration;
+use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::records::Record;
 use sim_core::{Crash, Distribution, PartitionShape, Peer, Ratio, SimDuration, Target, Time, Violation};
 
 use crate::toy::Setting;

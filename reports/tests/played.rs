@@ -1,8 +1,10 @@
 //! Tests of the player page: it must be self-contained, and its explanation must start with the failure.
 
-use reports::__private::{PlayerData, Run, story};
+use reports::data::Run;
+use reports::data::summary::story;
+use reports::pages::player::PlayerData;
 use reports::write_played;
-use sim_core::__private::Recording;
+use sim_core::observers::recording::Recording;
 use sim_core::{Call, Outcome, Reason, Value};
 
 use crate::made::{findings, record, stale_read};
@@ -50,7 +52,7 @@ fn the_page_is_one_file_and_the_same_each_time() {
             duration: sim_core::SimDuration::secs(1),
         };
         let paths =
-            write_played(&reports::Run::of(&record.clone().into()), &played, &folder).expect("written");
+            write_played(&reports::data::Run::of(&record.clone().into()), &played, &folder).expect("written");
         std::fs::read_to_string(&paths[0]).expect("the page")
     };
     let page = write();

@@ -1,9 +1,11 @@
 //! Tests of the dissemination, failure detection and infection curve charts, on hand-built records.
 
-use checks::__private::{Curve, SpreadKind};
-use reports::__private::{Run, infection, run_pictures};
-use reports::Distributions;
-use sim_core::__private::{FaultKind, Injection, ProcessChange, ProcessEvent, Record};
+use checks::metric::gossip::infection_curve::{Curve, SpreadKind};
+use reports::charts::gossip::infection::infection;
+use reports::charts::run_charts::run_pictures;
+use reports::data::{Distributions, Run};
+use sim_core::faults::FaultKind;
+use sim_core::records::{Injection, ProcessChange, ProcessEvent, Record};
 use sim_core::{Measure, Peer, Time};
 
 fn at(ms: u64) -> Time {

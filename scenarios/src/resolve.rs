@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use sim_core::__private::Shape;
+use sim_core::types::describe::Shape;
 
 use crate::campaigns::manifest::RUN_MANIFEST;
 use crate::catalog::short_names;
@@ -17,7 +17,7 @@ use crate::teaching::Link;
 
 /// Returns the scenario names in a comparison file, or `None` if `text` is not a comparison. Unparsable text also gives
 /// `None`, so that the scenario loader reports the error.
-pub(crate) fn compared_scenarios(text: &str, origin: &str) -> Option<Vec<String>> {
+pub fn compared_scenarios(text: &str, origin: &str) -> Option<Vec<String>> {
     let document = Document::parse(text, origin, Shape::NOTHING, &[]).ok()?;
     let mut names: Vec<String> = Vec::new();
     if let Kind::List(policies) = &document.root().field("candidates")?.kind {

@@ -15,6 +15,5 @@ mod protocols;
 mod puzzles;
 mod recording;
 mod running;
-mod studies;
 mod under_way;
 mod versions;

@@ -3,7 +3,8 @@
 
 use std::alloc::System;
 
-use scenarios::__private::{World, for_player, library};
+use scenarios::format::library;
+use scenarios::teaching::{World, for_player};
 use serde_json::{Value, json};
 use stats_alloc::{INSTRUMENTED_SYSTEM, Region, StatsAlloc};
 

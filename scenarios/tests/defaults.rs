@@ -1,14 +1,19 @@
 //! Tests that constructors in code give the same defaults as a file that omits the optional fields.
 
 use indexmap::IndexMap;
-use models::__private::{Edge, ServiceSpec, Step, Subscription, TopicSpec};
-use models::{Quorum, Service};
-use scenarios::__private::Scenario;
-use sim_core::__private::clients::RetryConfig;
-use sim_core::__private::policy::RetryConfig as Retries;
-use sim_core::__private::{
-    BulkheadConfig, ClientConfig, HedgeConfig, HedgeDelay, Layer, LimitConfig, OperationKind, Rule, Scripted,
-};
+use models::services::Service;
+use models::services::settings::{Edge, ServiceSpec, Step, Subscription, TopicSpec};
+use models::stores::quorum::Quorum;
+use scenarios::format::schema::Scenario;
+use sim_core::clients::ClientConfig;
+use sim_core::clients::retry::RetryConfig;
+use sim_core::clients::script::Scripted;
+use sim_core::clients::workload::OperationKind;
+use sim_core::policy::Layer;
+use sim_core::policy::bulkhead::BulkheadConfig;
+use sim_core::policy::concurrency::{LimitConfig, Rule};
+use sim_core::policy::hedge::{HedgeConfig, HedgeDelay};
+use sim_core::policy::retry::RetryConfig as Retries;
 use sim_core::{ConsistencyLevel, DiskConfig, Distribution, Load, SimDuration, WorkloadConfig};
 
 fn check(built: &Scenario, text: &str) {

@@ -2,8 +2,9 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use models::{Cluster, Model};
-use scenarios::__private::{check_model, load};
+use models::interface::{Cluster, Model};
+use scenarios::resolve::load;
+use scenarios::runner::determinism::check_model;
 use serde::{Deserialize, Serialize};
 use sim_core::{Context, Describe, Node, NodeGroup, Peer, Reply, Request, SimDuration};
 

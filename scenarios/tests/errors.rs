@@ -1,7 +1,7 @@
 //! Tests of scenario error messages and their source positions. The tables below list invalid edits, and the resulting
 //! messages are kept in a snapshot for review.
 
-use scenarios::__private::ValidScenario;
+use scenarios::format::validated::ValidScenario;
 
 /// A valid scenario. Each table entry below breaks one part of it.
 const GOOD: &str = r#"(
@@ -195,7 +195,7 @@ const MISFITS: &[(&str, &str)] = &[
 fn what_does_not_fit_a_cluster_is_told() {
     let mut output = String::new();
     for (name, line) in MISFITS {
-        let error = scenarios::__private::load(name, &[(*line).to_string()]).expect_err(line);
+        let error = scenarios::resolve::load(name, &[(*line).to_string()]).expect_err(line);
         output += &format!("### {name} --set {line}\n{error}\n\n");
     }
     insta::assert_snapshot!("misfits", output);
@@ -220,7 +220,7 @@ fn overrides_reach_everything() {
     assert_eq!(set(&["faults=[]"]).faults.len(), 0);
     assert_eq!(set(&["faults[2]=(when: At(1s), fault: Restart)"]).faults.len(), 3);
     // Setting item 0 of a missing list creates the list.
-    let healthy = |line: &str| scenarios::__private::load("raft/healthy", &[line.to_string()]);
+    let healthy = |line: &str| scenarios::resolve::load("raft/healthy", &[line.to_string()]);
     let first = healthy("faults[0]=(when: At(\"1s\"), fault: Restart)").expect("sound");
     assert_eq!(first.scenario.faults.len(), 1);
     let second = healthy("faults[1]=(when: At(\"1s\"), fault: Restart)").expect_err("there is no first");

@@ -1,7 +1,7 @@
 //! Tests the records and metrics of library scenarios.
 
-use scenarios::__private::{load, run};
-use scenarios::RunOptions;
+use scenarios::resolve::load;
+use scenarios::runner::{RunOptions, run};
 
 /// The step that violates an invariant is fully recorded, so charts also show the second leader.
 #[test]
@@ -43,7 +43,7 @@ fn every_metric_of_a_run_is_declared() {
         let loaded = load(name, &[]).unwrap_or_else(|error| panic!("{error}"));
         let outcome = run(&loaded, loaded.seed(), &RunOptions::default());
         let unknown: Vec<&String> =
-            outcome.metrics.keys().filter(|metric| !checks::__private::metric::is_known(metric)).collect();
+            outcome.metrics.keys().filter(|metric| !checks::metric::is_known(metric)).collect();
         assert!(unknown.is_empty(), "{name}: {unknown:?}");
     }
 }

@@ -3,8 +3,10 @@
 
 use proptest::prelude::{Strategy, any, prop_oneof};
 use proptest::proptest;
-use scenarios::__private::{ValidScenario, library, load};
-use scenarios::ScenarioError;
+use scenarios::format::error::ScenarioError;
+use scenarios::format::library;
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
 
 /// A text mutation. Positions are fractions of the text's length.
 #[derive(Clone, Debug)]

@@ -1,8 +1,11 @@
 //! YAML and JSON give the same scenarios as RON, and the same errors.
 
-use scenarios::__private::{FileKind, Notation, Requirements, STARTER, ValidScenario, convert, library};
-use scenarios::ScenarioError;
+use scenarios::format::error::ScenarioError;
+use scenarios::format::library;
+use scenarios::format::validated::ValidScenario;
 use serde_json::json;
+use squall::conversion::{FileKind, Notation, convert};
+use studies::advise::{Requirements, STARTER};
 
 const RON: &str = r#"(
     model: Raft(heartbeat: "40ms"),

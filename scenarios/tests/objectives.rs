@@ -1,7 +1,8 @@
 //! Tests of error budget attribution, on scenarios where each cause's share is known.
 
-use scenarios::__private::{ValidScenario, objectives, run};
-use scenarios::RunOptions;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::objectives::objectives;
+use scenarios::runner::{RunOptions, run};
 
 /// Ten requests a second for 100 s. The database is down for 5 s, and an instance of the service is replaced later.
 const SHOP: &str = r#"(

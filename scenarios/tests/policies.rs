@@ -5,12 +5,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 use std::path::PathBuf;
 
-use models::__private::Contention;
-use models::__private::{CacheConfig, Edge, ServiceSpec, ShedConfig, Step};
-use models::Service;
-use scenarios::__private::{Action, Header};
-use sim_core::__private::{Backoff, BreakerConfig, ClientConfig, Guard, Layer, Member};
+use models::coordination::contention::Contention;
+use models::services::Service;
+use models::services::policy::cache::CacheConfig;
+use models::services::policy::shed::ShedConfig;
+use models::services::settings::{Edge, ServiceSpec, Step};
+use scenarios::format::header_comment::{Action, Header};
 use sim_core::Describe as _;
+use sim_core::clients::ClientConfig;
+use sim_core::policy::backoff::Backoff;
+use sim_core::policy::breaker::BreakerConfig;
+use sim_core::policy::{Guard, Layer};
+use sim_core::types::describe::Member;
 
 /// The policy enums, each with the source text that declares it.
 const ENUMS: &[(&str, &str)] = &[
@@ -274,12 +280,12 @@ impl Uses {
 /// by nearly all scenarios.
 fn used() -> BTreeMap<String, Vec<&'static str>> {
     let mut used: BTreeMap<String, Vec<&'static str>> = BTreeMap::new();
-    for name in scenarios::__private::library::names() {
+    for name in scenarios::format::library::names() {
         uses(name, &[]).into_iter().for_each(|policy| used.entry(policy).or_default().push(name));
     }
     // Some policies appear only in a fix that a scenario suggests.
     let written: BTreeSet<String> = used.keys().cloned().collect();
-    for name in scenarios::__private::library::names() {
+    for name in scenarios::format::library::names() {
         for change in Header::of_library(name).changes {
             let Action::Set(set) = change.action else { continue };
             for policy in uses(name, &set).into_iter().filter(|policy| !written.contains(policy)) {
@@ -295,7 +301,7 @@ fn used() -> BTreeMap<String, Vec<&'static str>> {
 
 /// Returns the policies that scenario `name` uses with the overrides `set`.
 fn uses(name: &str, set: &[String]) -> BTreeSet<String> {
-    let loaded = scenarios::__private::load(name, set).unwrap_or_else(|error| panic!("{name}: {error}"));
+    let loaded = scenarios::resolve::load(name, set).unwrap_or_else(|error| panic!("{name}: {error}"));
     let mut uses = Uses::default();
     loaded.scenario.clients.iter().for_each(|clients| uses.clients(clients));
     let model = &loaded.scenario.model;
@@ -310,7 +316,7 @@ const NAMED: usize = 3;
 /// Returns a policy's name as scenario files spell it: `Abandoned::Continue` for the Rust variant `Abandoned::GoesOn`.
 fn standard_name(policy: &str) -> String {
     let Some((of, variant)) = policy.split_once("::") else { return policy.to_string() };
-    let types = scenarios::__private::catalog::types_in(&[scenarios::__private::Scenario::SHAPE]);
+    let types = scenarios::catalog::types_in(&[scenarios::format::schema::Scenario::SHAPE]);
     let member =
         types.iter().filter(|item| item.name == of).find_map(|item| Member::find(&item.members, variant));
     format!("{of}::{}", member.map_or(variant, |member| member.name))

@@ -1,9 +1,12 @@
 //! Tests of captions and puzzles: the library's puzzles, the judge, links, and errors in the files.
 
-use scenarios::__private::{
-    Capsule, Judgement, Link, Referee, Regressions, ValidScenario, World, for_player, library, load, run,
-};
-use scenarios::RunOptions;
+use bugs::regressions::Regressions;
+use scenarios::format::capsule::Capsule;
+use scenarios::format::library;
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
+use scenarios::runner::{RunOptions, run};
+use scenarios::teaching::{Judgement, Link, Referee, World, for_player};
 use serde_json::{Value, json};
 
 /// Three copies. c0 writes at n0, and c1 later reads from n2. The fault ends before the write.

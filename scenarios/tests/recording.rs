@@ -1,8 +1,9 @@
 //! Tests of recordings for the player: every model exposes node state, and a long run reports which part was recorded.
 
-use scenarios::__private::{load, record, run};
-use scenarios::RunOptions;
-use sim_core::__private::Recording;
+use scenarios::resolve::load;
+use scenarios::runner::recording::record;
+use scenarios::runner::{RunOptions, run};
+use sim_core::observers::recording::Recording;
 use sim_core::{SimDuration, Time};
 
 fn recorded(name: &str, overrides: &[&str], from: Option<Time>) -> (Recording, Time) {

@@ -10,14 +10,18 @@ mod workloads;
 
 use std::ops::ControlFlow;
 
-use checks::__private::{Check, Finished, MetricSet};
+use checks::metric::custom::MetricSet;
+use checks::metric::{MetricDescriptor, Metrics, Phases};
+use checks::properties::custom::{Check, Finished};
 use checks::verdict::{self, DetailedVerdict};
-use checks::{MetricDescriptor, Metrics, Phases};
-use models::{Cluster, Model};
-use scenarios::__private::{Kind, ModelSpec, Scenario, catalog, registry, run};
-use scenarios::RunOptions;
+use models::interface::{Cluster, Model};
+use scenarios::catalog::{self, Kind};
+use scenarios::format::schema::{ModelSpec, Scenario, registry};
+use scenarios::runner::{RunOptions, run};
 use serde::{Deserialize, Serialize};
-use sim_core::__private::{Effect, Record, Step};
+use sim_core::engine::observer::Step;
+use sim_core::nodes::Effect;
+use sim_core::records::Record;
 use sim_core::{
     Context, Describe, Node, NodeGroup, Observer, Peer, Reply, Request, Value, Violation, Vocabulary,
 };
@@ -58,7 +62,7 @@ impl Node for OracleNode {
 pub struct NoDozen;
 
 impl Observer<OracleNode> for NoDozen {
-    fn on_engine_step(&mut self, step: &Step<'_, OracleNode>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, OracleNode>) -> ControlFlow<Violation> {
         let replies = step.effects.iter().any(|effect| matches!(effect, Effect::Reply { .. }));
         if !replies || step.states.get(step.node).is_none_or(|node| node.0 != 12) {
             return ControlFlow::Continue(());
@@ -144,8 +148,9 @@ fn error(text: &str) -> String {
 fn a_model_of_another_crate_is_read_run_and_explained() {
     registry::add::<Oracle>();
     registry::add::<Oracle>();
-    let loaded = scenarios::__private::ValidScenario::parse("mine.ron", &scenario("Oracle(answer: 42)"), &[])
-        .expect("a scenario");
+    let loaded =
+        scenarios::format::validated::ValidScenario::parse("mine.ron", &scenario("Oracle(answer: 42)"), &[])
+            .expect("a scenario");
     assert_eq!(loaded.scenario.model.settings().map(|oracle: &Oracle| oracle.answer), Some(42));
     assert_eq!(loaded.scenario.model, ModelSpec::new(Oracle { answer: 42 }));
     assert_ne!(loaded.scenario.model, ModelSpec::new(Oracle { answer: 43 }));
@@ -174,9 +179,10 @@ fn errors_in_its_settings_have_a_place_and_the_nearest_name() {
 #[test]
 fn a_panic_in_a_node_has_a_node_and_a_time() {
     registry::add::<Oracle>();
-    let loaded = scenarios::__private::ValidScenario::parse("mine.ron", &scenario("Oracle(answer: 13)"), &[])
-        .expect("a scenario");
-    let (message, line) = scenarios::__private::replay::panic(&loaded, 1).expect("a panic");
+    let loaded =
+        scenarios::format::validated::ValidScenario::parse("mine.ron", &scenario("Oracle(answer: 13)"), &[])
+            .expect("a scenario");
+    let (message, line) = scenarios::runner::replay::panic(&loaded, 1).expect("a panic");
     let line = line.expect("an event");
     assert_eq!((message.as_str(), line.what), ("an unlucky number", "request"));
     assert!(["n0", "n1"].contains(&line.who.as_str()) && line.at.0 > 0, "{line:?}");
@@ -186,10 +192,11 @@ fn a_panic_in_a_node_has_a_node_and_a_time() {
 fn a_violation_of_an_invariant_of_ones_own_has_a_story() {
     registry::add::<Oracle>();
     let text = scenario("Oracle(answer: 12)").replace("checks: [", "checks: [Invariants, ");
-    let loaded = scenarios::__private::ValidScenario::parse("mine.ron", &text, &[]).expect("a scenario");
+    let loaded =
+        scenarios::format::validated::ValidScenario::parse("mine.ron", &text, &[]).expect("a scenario");
     let outcome = run(&loaded, 1, &RunOptions::default());
     let failed = outcome.checks.iter().find(|check| check.verdict.is_fail()).expect("a violation");
-    let story = scenarios::__private::story(&loaded, &outcome, failed);
+    let story = bugs::explain::story(&loaded, &outcome, failed);
     let texts: Vec<&str> = story.steps.iter().map(|step| step.text.as_str()).collect();
     assert!(texts.contains(&"n1 acts on a request of c0"), "{texts:?}");
 }
@@ -202,7 +209,8 @@ fn with_checks(checks: &str) -> String {
 fn checks_and_metrics_of_another_crate_stand_beside_the_built_in_ones() {
     registry::add::<Oracle>();
     let text = with_checks("Curious(least: 2), Silent, Metric(\"questions\", 1, 100)");
-    let loaded = scenarios::__private::ValidScenario::parse("mine.ron", &text, &[]).expect("a scenario");
+    let loaded =
+        scenarios::format::validated::ValidScenario::parse("mine.ron", &text, &[]).expect("a scenario");
     for written in [loaded.scenario.to_text(), loaded.scenario.to_brief_text()] {
         assert!(written.contains("Silent,"), "{written}");
         assert_eq!(Scenario::parse(&written, "written").expect("what was written"), loaded.scenario);
@@ -216,8 +224,11 @@ fn checks_and_metrics_of_another_crate_stand_beside_the_built_in_ones() {
     );
     assert_eq!(json["metrics"]["questions"], outcome.record.marks["asked"] as f64);
 
-    let more =
-        scenarios::__private::ValidScenario::parse("mine.ron", &text, &["checks[0].Curious.least=99".into()]);
+    let more = scenarios::format::validated::ValidScenario::parse(
+        "mine.ron",
+        &text,
+        &["checks[0].Curious.least=99".into()],
+    );
     let outcome = run(&more.expect("a scenario"), 1, &RunOptions::default());
     assert_eq!((outcome.verdict(), outcome.as_expected), ("fail", false));
     assert!(outcome.blamed().is_some(), "the witness names an operation");
@@ -232,7 +243,7 @@ fn checks_and_metrics_of_another_crate_stand_beside_the_built_in_ones() {
         assert!(explained.contains(part), "{part}: {explained}");
     }
     assert!(catalog::explain("questions").is_ok_and(|text| text.contains("nodes were asked")));
-    assert_eq!(checks::__private::better("questions"), checks::__private::Better::More);
+    assert_eq!(checks::metric::direction::better("questions"), checks::metric::descriptor::Better::More);
 }
 
 #[test]
@@ -300,7 +311,8 @@ fn a_name_that_a_release_left_free_stays_free() {
     registry::register::<Mine, _>();
     let text = scenario("Synod(answer: 42)").replace("checks: [", "checks: [Causal(answer: 1), ");
     let set = ["checks[0].Causal.answer=7".to_string()];
-    let loaded = scenarios::__private::ValidScenario::parse("mine.ron", &text, &set).expect("a scenario");
+    let loaded =
+        scenarios::format::validated::ValidScenario::parse("mine.ron", &text, &set).expect("a scenario");
     assert!(!registry::is_built_in(&loaded.scenario.model));
     assert_eq!(run(&loaded, 1, &RunOptions::default()).checks[0].detail, "7");
 }

@@ -2,11 +2,14 @@
 
 use std::sync::atomic::AtomicBool;
 
-use scenarios::__private::replay::command;
-use scenarios::__private::{
-    ReplayOptions, TraceFormat, ValidScenario, explore, inspect, load, run, write_trace,
-};
-use scenarios::{Campaign, RunOptions, Seeds};
+use bugs::explain::inspect::inspect;
+use scenarios::campaigns::Campaign;
+use scenarios::campaigns::seeds::Seeds;
+use scenarios::explore::explore;
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
+use scenarios::runner::replay::{ReplayOptions, TraceFormat, command, write_trace};
+use scenarios::runner::{RunOptions, run};
 use sim_core::{SimDuration, Time};
 
 fn solo(overrides: &[&str]) -> ValidScenario {
@@ -230,7 +233,7 @@ fn an_effect_that_another_instance_repeats_is_counted() {
         clients: [(count: 1, load: Open(rate: \"10/s\", arrivals: Even), mix: (operations: [(Invoke(0), 1)], keys: 0), routing: Node(0),
                    retry: (timeout: \"100s\", attempts: 1))],
         run: (duration: \"3s\", drain: \"2s\"), checks: [])";
-    let loaded = scenarios::__private::ValidScenario::parse("inline", text, &[]).expect("a scenario");
+    let loaded = scenarios::format::validated::ValidScenario::parse("inline", text, &[]).expect("a scenario");
     let marks = run(&loaded, 1, &RunOptions::default()).record.marks;
     assert!(marks["effect"] > 20 && marks["effect"] == marks["effect repeated"], "{marks:?}");
 }

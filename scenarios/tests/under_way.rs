@@ -1,7 +1,7 @@
 //! Tests that a fault affects work already in progress: a disk sync, a CPU task or a service step.
 
-use scenarios::__private::{ValidScenario, run};
-use scenarios::RunOptions;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{RunOptions, run};
 
 /// Returns the latency in ms of an operation whose 2 s of work start 0.5 s before a 2 s fault.
 fn takes(model: &str, cluster: &str, ask: &str, fault: &str) -> f64 {

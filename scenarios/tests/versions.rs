@@ -1,8 +1,9 @@
 //! Tests of mixed versions: nodes with their own model settings, from the start or after a restart.
 
-use scenarios::__private::{ValidScenario, load, run};
-use scenarios::RunOptions;
-use sim_core::__private::Record;
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
+use scenarios::runner::{RunOptions, run};
+use sim_core::records::Record;
 
 fn record(set: &[&str]) -> Record {
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();

@@ -3,7 +3,8 @@
 
 use std::alloc::System;
 
-use sim_core::__private::{LinkRngScope, WorldConfig};
+use sim_core::engine::WorldConfig;
+use sim_core::env::network::LinkRngScope;
 use sim_core::{Context, Distribution, LinkConfig, Node, Peer, Ratio, SimDuration, Time, World};
 use stats_alloc::{INSTRUMENTED_SYSTEM, Region, StatsAlloc};
 

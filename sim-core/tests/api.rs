@@ -3,12 +3,15 @@
 
 use std::time::Duration;
 
-use sim_core::__private::OperationKind;
+use sim_core::clients::ClientConfig;
+use sim_core::clients::workload::OperationKind;
+use sim_core::engine::WorldConfig;
 use sim_core::fault::{Event, FaultLine};
+use sim_core::faults::{Fault, Trigger};
+use sim_core::records::Record;
 use sim_core::{
-    ClientConfig, ConfigError, Context, Distribution, Fault, LinkConfig, Load, Node, PartitionShape, Peer,
-    Ratio, Record, Reply, Request, SimDuration, Target, Time, Trigger, Vocabulary, WorkloadConfig, World,
-    WorldConfig,
+    ConfigError, Context, Distribution, LinkConfig, Load, Node, PartitionShape, Peer, Ratio, Reply, Request,
+    SimDuration, Target, Time, Vocabulary, WorkloadConfig, World,
 };
 
 #[derive(Clone, Debug, Hash)]

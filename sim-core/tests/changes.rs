@@ -1,8 +1,11 @@
 //! Tests that each manual intervention (`Change`) affects its target and nothing else.
 
-use sim_core::__private::{
-    Change, Entity, Fault, FaultSpec, OperationKind, ProcessEvent, Record, Scripted, Trigger, WorldConfig,
-};
+use sim_core::clients::script::Scripted;
+use sim_core::clients::workload::OperationKind;
+use sim_core::engine::WorldConfig;
+use sim_core::faults::intervention::{Change, Entity};
+use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::records::{ProcessEvent, Record};
 use sim_core::{Call, Crash, Distribution, Key, Load, Peer, SimDuration, Target, Time, Value, World};
 
 use crate::common::{Beater, Config, at, clients, config, record};

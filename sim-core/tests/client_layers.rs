@@ -1,10 +1,13 @@
 //! Tests of client policy layers and of the effect of their order.
 
-use sim_core::__private::clients::RetryConfig;
-use sim_core::__private::{
-    Arrivals, ClientConfig, Fault, FaultSpec, KeyDistribution, Layer, OperationKind, Record, Trigger, Values,
-    WorldConfig,
-};
+use sim_core::clients::ClientConfig;
+use sim_core::clients::load::Arrivals;
+use sim_core::clients::retry::RetryConfig;
+use sim_core::clients::workload::{KeyDistribution, OperationKind, Values};
+use sim_core::engine::WorldConfig;
+use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::policy::Layer;
+use sim_core::records::Record;
 use sim_core::{
     Call, Context, Crash, Distribution, Entry, LinkConfig, Load, Node, Outcome, Peer, Rate, Ratio, Reason,
     Reply, Request, RequestId, Routing, SimDuration, Target, Value, WorkloadConfig, World,

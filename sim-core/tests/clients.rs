@@ -1,8 +1,12 @@
 //! Tests of clients: arrivals, retries and the ok, failed and unknown outcomes.
 
-use sim_core::__private::{
-    Arrivals, Backoff, ClientConfig, Fault, FaultSpec, OperationKind, Record, Trigger, WorldConfig,
-};
+use sim_core::clients::ClientConfig;
+use sim_core::clients::load::Arrivals;
+use sim_core::clients::workload::OperationKind;
+use sim_core::engine::WorldConfig;
+use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::policy::backoff::Backoff;
+use sim_core::records::Record;
 use sim_core::{
     Call, Context, Crash, DiskConfig, Distribution, Load, Node, Outcome, PartitionShape, Peer, Rate, Ratio,
     Reason, Reply, Request, Routing, SimDuration, Target, Time, WorkloadConfig, World,
@@ -139,7 +143,7 @@ fn waits_lie_between_the_attempts() {
     group.retry.backoff = Backoff::Exponential {
         base: SimDuration::ms(200),
         cap: SimDuration::ms(300),
-        jitter: sim_core::__private::Jitter::None,
+        jitter: sim_core::policy::backoff::Jitter::None,
         factor: None,
     };
     let record = asked(group, |config| {
@@ -233,7 +237,9 @@ fn operations_under_way_at_the_end_are_closed() {
 
 #[test]
 fn guards_hold_back_what_a_client_would_send() {
-    use sim_core::__private::{BreakerConfig, BudgetConfig, Guard, TripCondition};
+    use sim_core::policy::Guard;
+    use sim_core::policy::breaker::{BreakerConfig, TripCondition};
+    use sim_core::policy::budget::BudgetConfig;
     let attempts = |guards: Vec<Guard>| {
         let mut config = config(1, SimDuration::ZERO);
         let mut asks = clients(1, 20.0, SimDuration::ms(100), 10);
@@ -289,7 +295,7 @@ impl Node for OneSlow {
 
 /// Runs a client with `guards`. Returns the latencies of successful operations in ms (highest first), the total number
 /// of attempts and the number of failed operations.
-fn with_guards(guards: Vec<sim_core::__private::Guard>) -> (Vec<u64>, u32, u64) {
+fn with_guards(guards: Vec<sim_core::policy::Guard>) -> (Vec<u64>, u32, u64) {
     let link = config(2, SimDuration::ZERO).network.link;
     let mut group = clients(1, 20.0, SimDuration::secs(5), 1);
     group.routing = Routing::RoundRobin;
@@ -307,7 +313,8 @@ fn with_guards(guards: Vec<sim_core::__private::Guard>) -> (Vec<u64>, u32, u64) 
 
 #[test]
 fn a_hedge_asks_another_node_and_takes_the_first_answer() {
-    use sim_core::__private::{Guard, HedgeConfig, HedgeDelay};
+    use sim_core::policy::Guard;
+    use sim_core::policy::hedge::{HedgeConfig, HedgeDelay};
     let (plain, attempts, _) = with_guards(Vec::new());
     assert!(plain[0] >= 1000 && attempts as usize >= plain.len());
     let hedge = HedgeConfig { after: HedgeDelay::Fixed(SimDuration::ms(50)), copies: 1, tied: false };
@@ -318,7 +325,7 @@ fn a_hedge_asks_another_node_and_takes_the_first_answer() {
 
 #[test]
 fn a_deadline_ends_an_operation_and_a_bulkhead_refuses_one() {
-    use sim_core::__private::Guard;
+    use sim_core::policy::Guard;
     let (fast, ..) = with_guards(vec![Guard::Deadline(SimDuration::ms(300))]);
     assert!(fast[0] < 300, "what would take a second is given up: {} ms", fast[0]);
     // Half of the 20 operations per second take a second, so five bulkhead slots reject many calls.

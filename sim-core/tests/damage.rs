@@ -1,6 +1,7 @@
 //! Tests of disk corruption faults, checking the contents that the next boot finds.
 
-use sim_core::__private::{Fault, FaultKind, FaultSpec, StallScope, Trigger, TriggerCondition, WorldConfig};
+use sim_core::engine::WorldConfig;
+use sim_core::faults::{Fault, FaultKind, FaultSpec, StallScope, Trigger, TriggerCondition};
 use sim_core::{
     Bytes, Context, Crash, Distribution, LinkConfig, Node, Peer, Ratio, SimDuration, SyncId, SyncResult,
     Target, Time, World,

@@ -1,9 +1,10 @@
 //! Tests each fault's effect, duration and entry in the record.
 
-use sim_core::__private::{
-    Bandwidth, ByzantineMode, Fault, FaultSpec, GilbertElliott, ProcessEvent, Trigger, TriggerCondition,
-    WorldConfig,
-};
+use sim_core::engine::WorldConfig;
+use sim_core::env::network::link::GilbertElliott;
+use sim_core::faults::{ByzantineMode, Fault, FaultSpec, Trigger, TriggerCondition};
+use sim_core::records::ProcessEvent;
+use sim_core::types::units::Bandwidth;
 use sim_core::{
     Bytes, Crash, Distribution, Node, Outcome, PartitionShape, Peer, Rate, Ratio, SimDuration, Target, Time,
     World,

@@ -1,6 +1,10 @@
 //! Golden fingerprints of runs that exercise every part of the engine, so that optimisations cannot change behaviour.
 
-use sim_core::__private::{Bandwidth, Fault, FaultSpec, GilbertElliott, LinkRngScope, Trigger, WorldConfig};
+use sim_core::engine::WorldConfig;
+use sim_core::env::network::LinkRngScope;
+use sim_core::env::network::link::GilbertElliott;
+use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::types::units::Bandwidth;
 use sim_core::{Bytes, Crash, DiskConfig, Distribution, PartitionShape, Ratio, SimDuration, Target};
 
 use crate::common::{Config, clients, config, record};

@@ -1,6 +1,9 @@
 //! Tests that a fault's effect on work in progress ends with the fault, and that overlapping faults do not compound.
 
-use sim_core::__private::{Bandwidth, Fault, FaultSpec, Record, Trigger, WorldConfig};
+use sim_core::engine::WorldConfig;
+use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::records::Record;
+use sim_core::types::units::Bandwidth;
 use sim_core::{
     DiskConfig, Distribution, Outcome, PartitionShape, Peer, ProcessorConfig, Ratio, SimDuration, Target,
     Time, World,

@@ -1,6 +1,7 @@
 //! Tests the causal links between trace lines.
 
-use sim_core::__private::{Fault, FaultSpec, Trace, TraceLine, Trigger};
+use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::observers::trace::{Trace, TraceLine};
 use sim_core::{Crash, DiskConfig, Distribution, ProcessorConfig, Ratio, SimDuration, Target, Time, World};
 
 use crate::common::{Beater, at, clients, config};

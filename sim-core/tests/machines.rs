@@ -1,6 +1,10 @@
 //! Tests of the simulated hardware: CPUs, disks, clocks and node placement.
 
-use sim_core::__private::{Bandwidth, Fault, FaultSpec, Overflow, ProcessEvent, Trigger, WorldConfig};
+use sim_core::engine::WorldConfig;
+use sim_core::env::cpu::Overflow;
+use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::records::ProcessEvent;
+use sim_core::types::units::Bandwidth;
 use sim_core::{
     Context, Crash, DiskConfig, Distribution, LinkConfig, Node, NodeGroup, Peer, Ratio, SimDuration, Target,
     Time, Topology, World,

@@ -2,7 +2,8 @@
 
 use std::ops::ControlFlow;
 
-use sim_core::__private::{ErasedObserver, Record, Step, observer};
+use sim_core::engine::observer::{self, ErasedObserver, Step};
+use sim_core::records::Record;
 use sim_core::{Measure, NodeGroup, Observer, Peer, SimDuration, Time, Violation, World};
 
 use crate::common::{Beater, at, config, record};
@@ -37,7 +38,7 @@ fn groups_may_interleave_and_clients_have_none() {
 
 #[test]
 fn a_stored_record_without_groups_falls_back_on_names() {
-    let mut record = sim_core::Record::from(run(&[("web", 2), ("db1", 2)]));
+    let mut record = sim_core::records::Record::from(run(&[("web", 2), ("db1", 2)]));
     record.measures.clear();
     assert_eq!(groups(&record.into()), ["web", "web", "db1", "db1"]);
 }
@@ -48,14 +49,14 @@ fn the_cost_belongs_to_no_node() {
     assert_eq!(record.cost, None);
     record.set_cost(12.345);
     assert_eq!(record.cost, Some(12.345));
-    let stored = sim_core::Record::from(record);
+    let stored = sim_core::records::Record::from(record);
     assert_eq!(stored.cost(), Some(12.345));
     assert!(stored.measures.values().flatten().all(|measure| measure.node == Peer::ENGINE));
 }
 
 #[test]
 fn a_stored_record_with_the_cost_at_node_0_keeps_it() {
-    let mut record = sim_core::Record::default();
+    let mut record = sim_core::records::Record::default();
     let stored = Measure { at: Time::ZERO, node: Peer::node(0), value: 2_500_000_000 };
     record.measures.insert("cost_billionths".into(), vec![stored]);
     assert_eq!(record.cost(), Some(2.5));
@@ -69,7 +70,7 @@ struct EndsRun {
 }
 
 impl Observer<Beater> for EndsRun {
-    fn on_engine_step(&mut self, step: &Step<'_, Beater>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, Beater>) -> ControlFlow<Violation> {
         if step.at < at(1) {
             return ControlFlow::Continue(());
         }

@@ -3,10 +3,9 @@
 
 use std::ops::ControlFlow;
 
-use sim_core::__private::{
-    Annotations, Fault, FaultSpec, Recorder, Recording, RecordingRange, StateSnapshot, Trace, TraceLine,
-    Trigger,
-};
+use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::observers::recording::{Annotations, Recorder, Recording, RecordingRange, StateSnapshot};
+use sim_core::observers::trace::{Trace, TraceLine};
 use sim_core::{Crash, Involved, Ratio, SimDuration, Target, Terminology, Time, World};
 
 use crate::common::{Beater, at, clients, config};

@@ -3,7 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::{OperationKind, Record, WorldConfig};
+use sim_core::clients::workload::OperationKind;
+use sim_core::engine::WorldConfig;
+use sim_core::records::Record;
 use sim_core::{
     Answer, Call, Context, Distribution, Entry, Key, Node, Outcome, Peer, Reply, Request, SimDuration, Time,
     Value, World,

@@ -3,8 +3,10 @@
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
-use sim_core::__private::clients::RetryConfig;
-use sim_core::__private::{Arrivals, SimEvent, WorldConfig};
+use sim_core::clients::load::Arrivals;
+use sim_core::clients::retry::RetryConfig;
+use sim_core::engine::WorldConfig;
+use sim_core::engine::observer::SimEvent;
 use sim_core::{
     Context, Distribution, Fingerprint, LinkConfig, Load, Node, Observer, Peer, Rate, Reply, Request,
     RequestId, Routing, SimDuration, Time, Violation, World,
@@ -59,7 +61,7 @@ struct Paths {
 }
 
 impl Observer<Server> for Paths {
-    fn on_engine_event(
+    fn before(
         &mut self,
         _: Time,
         _: Fingerprint,

@@ -1,6 +1,9 @@
 //! Tests connection resets and planned stops, with typed and with type-erased nodes.
 
-use sim_core::__private::{AnyConfig, AnyNode, Fault, FaultSpec, ProcessEvent, Record, Trigger, WorldConfig};
+use sim_core::engine::WorldConfig;
+use sim_core::engine::nodes::any_node::{AnyConfig, AnyNode};
+use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::records::{ProcessEvent, Record};
 use sim_core::{
     Context, Crash, Distribution, LinkConfig, Node, PartitionShape, Peer, SimDuration, Target, Time, World,
 };

@@ -3,7 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
-use sim_core::__private::{Fault, FaultSpec, NodeInput, SimEvent, Trigger, WorldConfig};
+use sim_core::engine::WorldConfig;
+use sim_core::engine::nodes::dispatch::NodeInput;
+use sim_core::engine::observer::SimEvent;
+use sim_core::faults::{Fault, FaultSpec, Trigger};
 use sim_core::{
     Distribution, Fingerprint, Load, Observer, Operation, Peer, Ratio, SimDuration, Target, Time, Violation,
     World,
@@ -24,7 +27,7 @@ struct Drawn {
 struct Watch(Drawn);
 
 impl Observer<Beater> for Watch {
-    fn on_engine_event(
+    fn before(
         &mut self,
         at: Time,
         _: Fingerprint,
@@ -168,7 +171,7 @@ struct Order {
 }
 
 impl Observer<Beater> for Order {
-    fn on_engine_event(
+    fn before(
         &mut self,
         _: Time,
         _: Fingerprint,

@@ -4,7 +4,8 @@ use std::cell::Cell;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use sim_core::__private::{ANY_KIND, Effect};
+use sim_core::nodes::Effect;
+use sim_core::types::vocabulary::ANY_KIND;
 use sim_core::{Context, Peer, Request, SimDuration, SyncId, SyncResult};
 use transport::Packet;
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::task::Waker;
 use std::time::Duration;
 
-use sim_core::__private::Effect;
+use sim_core::nodes::Effect;
 use sim_core::{Peer, Rng};
 use transport::{Packet, Stack};
 

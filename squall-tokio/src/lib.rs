@@ -29,7 +29,7 @@
 //!     }
 //! }
 //!
-//! # fn is_model<M: models::Model>() {}
+//! # fn is_model<M: models::interface::Model>() {}
 //! # is_model::<Tokio<Pings>>();
 //! ```
 //!

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::task::{Context, Poll, Waker};
 
-use sim_core::__private::FxIndexMap;
+use sim_core::collections::FxIndexMap;
 use sim_core::{Peer, Request};
 
 use crate::service::Service;

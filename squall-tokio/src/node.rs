@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::task::{Poll, ready};
 use std::time::Duration;
 
-use sim_core::__private::{Effect, Status};
+use sim_core::nodes::{Effect, Status};
 use sim_core::{Peer, Reply, Request, RequestId, Rng};
 use tokio::task::spawn_local;
 

@@ -3,11 +3,11 @@
 use std::error::Error;
 use std::fmt::Debug;
 
-use models::__private::Capabilities;
-use models::{Cluster, Knob, Model, NodeState, StateView};
+use models::interface::capabilities::Capabilities;
+use models::interface::{Cluster, Knob, Model, NodeState, StateView};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use sim_core::__private::Shape;
+use sim_core::types::describe::Shape;
 use sim_core::{Call, ConfigError, Describe, NodeGroup, Terminology};
 
 use crate::host::{Host, Setup};

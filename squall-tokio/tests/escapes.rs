@@ -2,7 +2,8 @@
 
 use std::process::Command;
 
-use scenarios::__private::{Caveat, Outcome};
+use scenarios::runner::Outcome;
+use scenarios::runner::caveats::Caveat;
 use sim_core::Peer;
 
 use crate::harness::{Message, Run};

@@ -5,8 +5,9 @@ use std::collections::BTreeSet;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 
-use scenarios::__private::{ModelSpec, Outcome, Scenario, ValidScenario, attempt};
-use scenarios::RunOptions;
+use scenarios::format::schema::{ModelSpec, Scenario};
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{Outcome, RunOptions, attempt};
 use serde::{Deserialize, Serialize};
 use squall_tokio::{Node, Service, Tokio};
 
@@ -71,7 +72,7 @@ impl Run {
     where
         F: Future<Output = squall_tokio::Result> + 'static,
     {
-        scenarios::register::<Tokio<Test>, _>();
+        scenarios::format::schema::registry::register::<Tokio<Test>, _>();
         let text = format!(
             r#"(description: "a test", model: Test(), cluster: (nodes: 2, disk: (sync: "2ms")),
                 network: (link: (latency: "1ms")), faults: [{faults}], run: (duration: "10s"))"#
@@ -105,7 +106,7 @@ impl Run {
 
     /// Returns the notes of a run that must not panic.
     pub fn notes(&self, seed: u64) -> Vec<String> {
-        let _ = scenarios::__private::run(&self.loaded, seed, &RunOptions::default());
+        let _ = scenarios::runner::run(&self.loaded, seed, &RunOptions::default());
         self.take_notes()
     }
 
@@ -114,7 +115,7 @@ impl Run {
     }
 
     pub fn trace(&self, seed: u64) -> String {
-        use scenarios::__private::{ReplayOptions, TraceFormat, write_trace};
+        use scenarios::runner::replay::{ReplayOptions, TraceFormat, write_trace};
         let options = ReplayOptions {
             form: TraceFormat::Text,
             from: sim_core::Time::ZERO,

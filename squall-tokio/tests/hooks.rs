@@ -72,7 +72,7 @@ fn a_hosts_hook_hides_no_panic_and_outlives_no_run() {
             default(info);
         }));
         let exits = || panic::set_hook(Box::new(|_| std::process::exit(7)));
-        scenarios::__private::with_jobs(1, || {
+        scenarios::runner::parallel::with_jobs(1, || {
             assert_eq!(fails_with_line(exits), [true; 2]);
             assert_eq!(fails_with_line(|| drop(panic::take_hook())), [true; 2]);
         });

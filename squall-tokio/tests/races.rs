@@ -5,7 +5,15 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use scenarios::__private::{Budget, Capsule, Caveat, Recheck, ValidScenario, attempt, find, narrate, shrink};
+use bugs::explain::{Budget, narrate};
+use bugs::hunt::find;
+use bugs::regressions::Recheck;
+use bugs::regressions::recheck;
+use bugs::shrink::shrink;
+use scenarios::format::capsule::Capsule;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::attempt;
+use scenarios::runner::caveats::Caveat;
 use serde::{Deserialize, Serialize};
 use sim_core::Peer;
 use squall_tokio::net::{TcpListener, TcpStream};
@@ -145,7 +153,7 @@ fn clones<T>(value: T) -> [Arc<T>; 2] {
 }
 
 fn scenario(race: Race, is_fixed: bool, overrides: &[&str]) -> ValidScenario {
-    scenarios::register::<Tokio<Planted>, _>();
+    scenarios::format::schema::registry::register::<Tokio<Planted>, _>();
     let text = format!(
         r#"(model: Planted(race: {race:?}, is_fixed: {is_fixed}), cluster: (nodes: 3),
             network: (link: (latency: "1ms")), run: (duration: "3s"))"#
@@ -195,7 +203,7 @@ fn a_task_starts_before_the_one_that_it_depends_on() {
     assert!(attempt(&capsule.loaded, capsule.seed).caveats.contains(&unused));
     let harmless = scenario(Race::StartOrder, false, &[r#"runtime.delays=[(node:"n0",task:2,by:"1ms")]"#]);
     assert_eq!(attempt(&harmless, 1).caveats, [Caveat::OnlyAssertions]);
-    assert!(matches!(capsule.recheck(), Recheck::FailsNearby(..)));
+    assert!(matches!(recheck(&capsule), Recheck::FailsNearby(..)));
 }
 
 #[test]
@@ -233,8 +241,7 @@ fn a_hunt_lets_the_handlers_of_different_instants_overlap() {
         scenario(Race::DoubleSale, is_fixed, &["network.link.latency=Uniform(min: 1ms, max: 2ms)"])
     };
     assert_eq!(failing_seeds(&jittery(false)), [0; 0]);
-    let needs_time =
-        &mut |bug: &scenarios::__private::Bug| bug.capsule.loaded.scenario.runtime.max_delay.0 > 0;
+    let needs_time = &mut |bug: &bugs::hunt::Bug| bug.capsule.loaded.scenario.runtime.max_delay.0 > 0;
     assert!(find(&jittery(false), 1, 500, needs_time).expect("a hunt").is_some());
     assert!(find(&jittery(true), 1, 200, &mut |_| true).expect("a hunt").is_none());
 }

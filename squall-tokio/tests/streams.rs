@@ -67,7 +67,7 @@ fn an_acknowledged_write_leaves_no_timer() {
         std::future::pending().await
     });
     let mut timers = 0;
-    scenarios::__private::replay::follow(&run.with("runtime.delays=[]").loaded, 1, &mut |line| {
+    scenarios::runner::replay::follow(&run.with("runtime.delays=[]").loaded, 1, &mut |line| {
         timers += u32::from(line.what == "timer")
     });
     assert_eq!(timers, 0);

@@ -6,15 +6,19 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::sync::atomic::AtomicBool;
 
-use scenarios::__private::replay::command;
-use scenarios::__private::{
-    Candidate, CaveatTally, Folder, Log, MANIFEST, Manifest, RunKey, RunTable, ValidScenario, quoted,
-};
-use scenarios::{Campaign, program};
+use scenarios::campaigns::caveat_tally::CaveatTally;
+use scenarios::campaigns::folder::Folder;
+use scenarios::campaigns::log::Log;
+use scenarios::campaigns::{Campaign, Candidate, RunKey, RunTable};
+use scenarios::format::build_id::program;
+use scenarios::format::escape::quoted;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::replay::command;
 use serde_json::Value;
 
 use crate::cli::error::{self, CliError};
 use crate::out_dir::deferred_errors;
+use crate::shards::{MANIFEST, Manifest};
 use crate::terminal::progress::ProgressMeter;
 
 /// Creates a campaign that resumes from the runs stored in the folder. `mine` returns true for the scenario hashes of
@@ -67,7 +71,7 @@ pub fn extent(candidates: &[Candidate], seeds: &Range<u64>) -> (u64, Vec<String>
 /// Names the report of a study. Standard output stays the same whichever folder has it.
 pub fn announce_report(folder: Option<&Path>) {
     if let Some(folder) = folder {
-        say!("squall: the charts are in {}", folder.join(reports::__private::PAGE).display());
+        say!("squall: the charts are in {}", folder.join(reports::pages::atomic_write::PAGE).display());
     }
 }
 

@@ -3,7 +3,10 @@
 use std::ffi::OsStr;
 
 use clap_complete::engine::{ArgValueCompleter, CompletionCandidate, PathCompleter, ValueCompleter};
-use scenarios::__private::{Kind, ValidScenario, catalog, field_paths, library, load};
+use scenarios::catalog::{self, Kind, field_paths};
+use scenarios::format::library;
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
 
 /// Completes the name of a library scenario, or a file.
 pub fn scenarios() -> ArgValueCompleter {

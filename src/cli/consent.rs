@@ -1,7 +1,8 @@
 //! The options with which the user lets a scenario start a program. Every command accepts them.
 
 use clap::{Args, Command, ValueHint};
-use scenarios::programs::__private::{Consent, secrets};
+use programs::consent::Consent;
+use programs::secrets;
 
 /// The hidden option that gives a page's engine its consent.
 const PAGE_OPTION: &str = "page-consent";

@@ -4,8 +4,11 @@
 
 use std::process::ExitCode;
 
-use scenarios::__private::{Capsule, Nondeterminism, ValidScenario, determinism, registry};
-use scenarios::Exploration;
+use scenarios::explore::Exploration;
+use scenarios::format::capsule::Capsule;
+use scenarios::format::schema::registry;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::determinism::{self, Nondeterminism};
 
 use crate::cli::arguments::ScenarioArgs;
 use crate::cli::error::{CliError, cli_error};

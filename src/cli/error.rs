@@ -4,7 +4,8 @@ use std::fmt::Display;
 use std::path::Path;
 use std::process::ExitCode;
 
-use scenarios::{ScenarioError, program};
+use scenarios::format::build_id::program;
+use scenarios::format::error::ScenarioError;
 
 use crate::cli::error_document::ErrorDetails;
 use crate::input::file_error::FileError;

@@ -8,9 +8,9 @@ use std::ffi::OsString;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 
-use checks::FormatError;
+use checks::histories::FormatError;
 use clap::error::{ContextKind, ContextValue};
-use scenarios::ScenarioError;
+use scenarios::format::error::ScenarioError;
 use serde_json::{Value, json};
 
 use crate::input::file_error::FileError;

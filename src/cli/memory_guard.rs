@@ -6,7 +6,7 @@
 
 use std::fs::read_to_string;
 
-use sim_core::__private::rough_bytes;
+use sim_core::types::number::rough_bytes;
 
 use crate::cli::error_document::{self, ErrorDetails};
 use crate::terminal::progress_format::clear;

@@ -1,7 +1,7 @@
 //! Prints on standard error how Squall has read a scenario and its overrides.
 
 use indexmap::IndexSet;
-use scenarios::__private::ValidScenario;
+use scenarios::format::validated::ValidScenario;
 
 /// Prints the path of each short name.
 pub fn short_names<'a>(scenarios: impl IntoIterator<Item = &'a ValidScenario>) {

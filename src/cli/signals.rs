@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use crate::cli::error::{CliError, cli_error};
 
-pub use scenarios::__private::quietly;
+pub use scenarios::runner::panics::quietly;
 
 static STOP: AtomicBool = AtomicBool::new(false);
 static IS_INSTALLED: AtomicBool = AtomicBool::new(false);
@@ -68,7 +68,7 @@ pub fn on_ctrl_c_with(what: &'static str) -> Result<&'static AtomicBool, CliErro
             std::process::exit(130);
         }
         say!("squall: {what}; press Ctrl-C again to stop now");
-        scenarios::__private::interrupt_runs();
+        scenarios::runner::interrupt::interrupt_runs();
         // Without this thread, the second signal still works.
         let _ = std::thread::Builder::new().spawn(exit_after_grace);
     })

@@ -2,7 +2,8 @@
 
 use std::ffi::OsString;
 
-use scenarios::programs::__private::{Consent, secrets};
+use programs::consent::Consent;
+use programs::secrets;
 
 /// Parses the argument of `--env`.
 pub(super) fn parse(text: &str) -> Result<(String, String), String> {

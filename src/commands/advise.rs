@@ -4,13 +4,14 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{Args, ValueHint};
-use scenarios::__private::{
-    Advice, Architecture, AuditResult, CaveatTally, Requirements, STARTER, Study, Verification,
-    consistency_name, file_argument, format_cost, format_ms,
-};
-use scenarios::{ScenarioError, program};
+use scenarios::campaigns::caveat_tally::CaveatTally;
+use scenarios::format::build_id::program;
+use scenarios::format::error::ScenarioError;
+use scenarios::format::escape::file_argument;
 use serde_json::json;
-use sim_core::__private::counted;
+use sim_core::types::number::counted;
+use studies::advise::summary::{consistency_name, format_cost, format_ms};
+use studies::advise::{Advice, Architecture, AuditResult, Requirements, STARTER, Study, Verification};
 
 use crate::cli::arguments::{Seeds, seeds};
 use crate::cli::campaign;
@@ -60,7 +61,7 @@ pub fn advise(args: &AdviseArgs) -> Result<ExitCode, CliError> {
         say!("squall: save this text to a file, edit it, and run `{} advise FILE`", program());
         return Ok(ExitCode::SUCCESS);
     };
-    let text = scenarios::__private::input::read(file)
+    let text = scenarios::format::input::read(file)
         .map_err(|reason| ScenarioError::Unreadable { path: file.clone(), why: reason })?;
     let study = Study::of(Requirements::parse(&text, file, &args.set)?, args.seeds.from..args.seeds.until)?;
     let (count, until) = (study.plan.candidates.len(), args.seeds.until - 1);
@@ -238,7 +239,8 @@ fn table(advice: &Advice) -> String {
 
 #[cfg(test)]
 mod tests {
-    use scenarios::__private::{CaveatTally, RunTable};
+    use scenarios::campaigns::RunTable;
+    use scenarios::campaigns::caveat_tally::CaveatTally;
 
     use super::{Requirements, STARTER, Study, summary};
 

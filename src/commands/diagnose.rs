@@ -4,16 +4,20 @@ use std::fmt::Write as _;
 use std::process::ExitCode;
 use std::sync::atomic::Ordering;
 
+use bugs::explain::diagnose::{
+    CERTAIN_FAILURE_RATE, Diagnosis, FUTURES, FUTURES_PER_ENTITY, FailingRun, FaultLine, FaultRole,
+};
+use bugs::explain::{Budget, Narrative, TrialResult};
 use checks::verdict::Verdict;
 use clap::Args;
-use scenarios::__private::replay::command;
-use scenarios::__private::{
-    Budget, CERTAIN_FAILURE_RATE, Capsule, Caveat, FUTURES, FUTURES_PER_ENTITY, FailingRun, FaultLine,
-    FaultRole, Narrative, TrialResult, ValidScenario, label_messages, numbered,
-};
-use scenarios::{CheckResult, Diagnosis};
-use sim_core::__private::{Change, Entity};
+use scenarios::format::capsule::Capsule;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::caveats::Caveat;
+use scenarios::runner::replay::{command, numbered};
+use scenarios::runner::verdicts::CheckResult;
+use scenarios::traces::message_labels::label_messages;
 use sim_core::Time;
+use sim_core::faults::intervention::{Change, Entity};
 
 use crate::cli::arguments::ScenarioArgs;
 use crate::cli::determinism_guard;
@@ -60,7 +64,7 @@ pub struct DiagnoseArgs {
 
 /// Runs `squall diagnose`.
 pub fn run(args: &DiagnoseArgs) -> Result<ExitCode, CliError> {
-    let loaded = scenarios::__private::load(&args.scenario.scenario, &args.scenario.set)?;
+    let loaded = scenarios::resolve::load(&args.scenario.scenario, &args.scenario.set)?;
     let seed = args.seed.unwrap_or(loaded.seed());
     say!("squall: {} with seed {seed}", loaded.name);
     if let Some(code) = determinism_guard::check_sample([&loaded], seed) {

@@ -6,7 +6,9 @@ use std::process::ExitCode;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use clap::{Args, ValueHint};
-use scenarios::__private::{Format, INTERVALS_MAX, SampledFormat, ValidScenario, export, min_step, visible};
+use scenarios::exports::{self, Format, INTERVALS_MAX, SampledFormat, min_step};
+use scenarios::format::escape::visible;
+use scenarios::format::validated::ValidScenario;
 use sim_core::{SimDuration, Time};
 
 use crate::cli::arguments::LimitArgs;
@@ -144,9 +146,9 @@ pub fn export(args: &ExportArgs) -> Result<ExitCode, CliError> {
     let mut notes = Vec::new();
     let mut write = |out: &mut dyn Write| {
         notes = sharing::runs(|| match target {
-            Target::Whole(format) => export::write(&capsule.loaded, seed, window, format, out),
+            Target::Whole(format) => exports::write(&capsule.loaded, seed, window, format, out),
             Target::Sampled(format) => {
-                export::write_sampled(&capsule.loaded, seed, window, (format, args.step), out)
+                exports::write_sampled(&capsule.loaded, seed, window, (format, args.step), out)
             }
         })?;
         Ok(())

@@ -4,10 +4,12 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use clap::{Args, ValueHint};
-use scenarios::__private::{ValidScenario, file_argument, load};
-use scenarios::program;
+use scenarios::format::build_id::program;
+use scenarios::format::escape::file_argument;
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
 use serde_json::json;
-use sim_core::__private::counted;
+use sim_core::types::number::counted;
 
 use crate::cli::error::CliError;
 use crate::cli::error_document::ErrorDetails;
@@ -82,7 +84,7 @@ pub(super) fn advice_for_check(file: &Path) -> Option<String> {
     let extension = file.extension().and_then(|extension| extension.to_str()).unwrap_or_default();
     let is_named =
         file.is_file() && ["ron", "yaml", "yml"].iter().any(|known| extension.eq_ignore_ascii_case(known));
-    let is_small = name != scenarios::__private::STDIN
+    let is_small = name != scenarios::format::input::STDIN
         && file.metadata().map_or(true, |about| about.is_file() && about.len() <= SCENARIO_BYTES_MAX);
     let (program, file) = (program(), file_argument(name));
     if (is_named || is_small) && load(name, &[]).is_ok() {

@@ -3,8 +3,10 @@
 use std::process::ExitCode;
 
 use clap::{Args, ValueEnum};
-use scenarios::__private::{Header, Item, Kind, catalog, library};
-use scenarios::ScenarioError;
+use scenarios::catalog::{self, Item, Kind};
+use scenarios::format::error::ScenarioError;
+use scenarios::format::header_comment::Header;
+use scenarios::format::library;
 
 use crate::cli::error::{CliError, cli_error};
 use crate::terminal::{self, table};

@@ -4,10 +4,12 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Args, ValueHint};
-use scenarios::__private::compare::{Judged, Plan};
-use scenarios::__private::{
-    Comparison, Folder, Log, Manifest, Merged, MergedResult, RunManifest, RunTable, shard,
-};
+use scenarios::campaigns::RunTable;
+use scenarios::campaigns::folder::Folder;
+use scenarios::campaigns::log::Log;
+use scenarios::campaigns::manifest::RunManifest;
+use studies::compare::review::Judged;
+use studies::compare::{Comparison, Plan};
 
 use crate::cli::arguments::Detail;
 use crate::cli::error::CliError;
@@ -16,6 +18,7 @@ use crate::commands::compare::review::Review;
 use crate::commands::{compare, explore, hunt, sweep};
 use crate::out_dir::deferred_errors;
 use crate::out_dir::folder::{self, Contents};
+use crate::shards::{self, Manifest, Merged, MergedResult};
 
 /// Options of `merge`.
 #[derive(Debug, Args)]
@@ -36,7 +39,7 @@ pub struct MergeArgs {
 
 /// Merges directories of shards.
 pub fn merge(args: &MergeArgs) -> Result<ExitCode, CliError> {
-    let merged = shard::merge(&args.dirs)?;
+    let merged = shards::merge(&args.dirs)?;
     finish(&merged, args)?;
     Ok(match &merged.found {
         MergedResult::Exploration(_, found) => explore::exit_code(&found.found),
@@ -49,7 +52,7 @@ pub fn merge(args: &MergeArgs) -> Result<ExitCode, CliError> {
 /// Merges the finished runs of an exploration that was cancelled early. Returns exit code 1, because the result is
 /// incomplete.
 pub fn merge_partial(whole: &Manifest, args: &MergeArgs) -> Result<ExitCode, CliError> {
-    finish(&shard::merge_stopped(whole, &args.dirs)?, args)?;
+    finish(&shards::merge_stopped(whole, &args.dirs)?, args)?;
     Ok(ExitCode::from(1))
 }
 

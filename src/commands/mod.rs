@@ -31,8 +31,9 @@ pub(crate) mod test;
 
 use std::process::ExitCode;
 
-use scenarios::__private::{panic_message, with_jobs};
-use scenarios::program;
+use scenarios::format::build_id::program;
+use scenarios::format::escape::panic_message;
+use scenarios::runner::parallel::with_jobs;
 
 use crate::cli::error::{self, CliError};
 use crate::cli::error_document::{self, ErrorDetails};
@@ -64,7 +65,7 @@ fn run_command() -> ExitCode {
         cli.command,
         Command::List(_) | Command::Show(_) | Command::Explain(_) | Command::New(_) | Command::Lint(_)
     ) {
-        scenarios::programs::__private::only_read();
+        programs::consent::only_read();
     }
     let mut command = cli.command;
     let result = std::panic::catch_unwind(move || {

@@ -3,9 +3,9 @@
 use std::process::ExitCode;
 
 use clap::{Args, ValueEnum};
-use scenarios::__private::{Notation, convert, source_text};
 
 use crate::cli::error::CliError;
+use crate::conversion::{Notation, convert, source_text};
 use crate::terminal;
 
 /// Options of `show`.

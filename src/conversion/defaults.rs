@@ -1,14 +1,13 @@
 //! Finds the defaults of a type's fields, which only serde knows: it reads the smallest file that has a value of the
 //! type, and writes that file again with all fields.
 
+use scenarios::format::schema::Scenario;
+use scenarios::format::teaching::scenario_document;
+use scenarios::syntax::Document;
+use scenarios::syntax::data::has_fields;
+use scenarios::syntax::data::write::Data;
 use serde_json::{Map, Value, json};
-use sim_core::__private::{Member, Shape};
-
-use crate::format::schema::Scenario;
-use crate::format::teaching::scenario_document;
-use crate::syntax::Document;
-use crate::syntax::data::has_fields;
-use crate::syntax::data::write::Data;
+use sim_core::types::describe::{Member, Shape};
 
 /// One step from a value to a value inside it.
 #[derive(Clone)]

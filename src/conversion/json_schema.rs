@@ -3,13 +3,14 @@
 //! `defaultSnippets`, `doNotSuggest`, `enumDescriptions`, `errorMessage` and `patternErrorMessage` are extensions of VS Code
 //! and yaml-language-server. Validators ignore them.
 
+use scenarios::format::presets::PRESETS;
+use scenarios::syntax::data::has_fields;
 use serde_json::{Map, Value, json};
-use sim_core::__private::{Description, Member, Shape, Spelling};
+use sim_core::types::describe::{Description, Member, Shape};
+use sim_core::types::describe_notes::Spelling;
 use sim_core::{Describe as _, Load, Rate, SimDuration};
 
 use super::defaults::{self, Step};
-use crate::format::presets::PRESETS;
-use crate::syntax::data::has_fields;
 
 /// Returns the schema of the files that have the shape `root`. See [`defaults::at`] for `with_defaults`.
 pub(super) fn of(kind: &str, root: Shape, with_defaults: impl Fn(&str) -> Option<String>) -> Value {

@@ -5,20 +5,19 @@ mod json_schema;
 
 use std::io::ErrorKind;
 
-use sim_core::__private::Shape;
+use scenarios::format::capsule::Capsule;
+use scenarios::format::error::ScenarioError;
+use scenarios::format::schema::{FILE_SHAPE, Scenario};
+use scenarios::format::validated::ValidScenario;
+use scenarios::format::{input, library};
+use scenarios::resolve::load;
+use scenarios::syntax::Document;
+use scenarios::syntax::comment::{MODELINE, marked};
+use scenarios::syntax::data::write::Data;
 use sim_core::Describe as _;
-
-use crate::decide::advise::Requirements;
-use crate::decide::compare;
-use crate::format::capsule::Capsule;
-use crate::format::error::ScenarioError;
-use crate::format::schema::{FILE_SHAPE, Scenario};
-use crate::format::validated::ValidScenario;
-use crate::format::{input, library};
-use crate::resolve::load;
-use crate::syntax::Document;
-use crate::syntax::comment::{MODELINE, marked};
-use crate::syntax::data::write::Data;
+use sim_core::types::describe::Shape;
+use studies::advise::Requirements;
+use studies::compare;
 
 /// What a file describes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -89,7 +88,7 @@ impl FileKind {
             FileKind::Comparison => None,
             FileKind::Requirements => {
                 let read: Requirements = Document::parse(text, "", self.shape(), &[]).ok()?.read().ok()?;
-                ron::to_string(crate::format::validated::erased(&read)).ok()
+                ron::to_string(scenarios::format::validated::erased(&read)).ok()
             }
         }
     }

@@ -11,8 +11,8 @@ pub fn expand(overrides: &mut Vec<String>) -> Result<(), FileError> {
             overrides.push(item);
             continue;
         };
-        let text = scenarios::__private::input::read(name)
-            .map_err(|reason| FileError::new(Path::new(name), reason))?;
+        let text =
+            scenarios::format::input::read(name).map_err(|reason| FileError::new(Path::new(name), reason))?;
         let at = |(line, reason): (usize, &str)| FileError {
             file: name.into(),
             line: Some(line),

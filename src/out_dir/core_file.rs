@@ -3,9 +3,12 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, mpsc};
 
-use scenarios::__private::{Outcome, ValidScenario, determinism, file_argument, replay};
-use scenarios::programs::__private::inspection::{self, Plan};
-use scenarios::programs::__private::{CRASH, secrets};
+use programs::diagnosis::CRASH;
+use programs::inspection::{self, Plan};
+use programs::secrets;
+use scenarios::format::escape::file_argument;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{Outcome, determinism, replay};
 
 use super::CORE;
 use crate::cli::error::CliError;

@@ -2,13 +2,16 @@
 
 use std::path::Path;
 
-use reports::__private::PAGE;
-use scenarios::__private::{CAPSULE, Folder, MANIFEST, ValidScenario};
+use reports::pages::atomic_write::PAGE;
+use scenarios::campaigns::folder::Folder;
+use scenarios::format::capsule::CAPSULE;
+use scenarios::format::validated::ValidScenario;
 
 use super::charts::{is_picture, is_study_chart};
 use super::tables::{RUNS, TIMESERIES};
 use super::{CORE, HISTORY_EDN, HISTORY_JSON, NODE_LOGS, RECORD, SERVERS, SLIDES};
 use crate::cli::error::CliError;
+use crate::shards::MANIFEST;
 
 /// The results of the commands with many runs.
 pub const RESULTS: [&str; 7] = [

@@ -2,7 +2,7 @@
 
 use maud::{PreEscaped, html};
 use output::Target;
-use reports::__private::markup;
+use reports::draw::markup;
 
 use crate::cli::error::CliError;
 

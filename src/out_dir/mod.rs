@@ -21,19 +21,24 @@ pub(crate) mod target;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use checks::__private::{KeyNames, write_jepsen_edn_of, write_json_lines_of};
+use bugs::explain::story_for_player;
+use checks::histories::{KeyNames, write_jepsen_edn_of, write_json_lines_of};
 use checks::verdict::Verdict;
-use reports::__private::{EngineLocation, Player, PlayerData, Run, Source};
-use reports::Finding;
-use scenarios::__private::limits::CHECK;
-use scenarios::__private::recording::WholeRecording;
-use scenarios::__private::replay::command;
-use scenarios::__private::{
-    CAPSULE, Capsule, Caveat, Outcome, PartialRun, ValidScenario, for_player, registry, story_for_player,
-};
-use scenarios::CheckResult;
+use reports::data::{Finding, Run};
+use reports::pages::player::{EngineLocation, Player, PlayerData, Source};
+use scenarios::format::capsule::{CAPSULE, Capsule};
+use scenarios::format::limits::CHECK;
+use scenarios::format::schema::registry;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::caveats::Caveat;
+use scenarios::runner::recording::WholeRecording;
+use scenarios::runner::replay::command;
+use scenarios::runner::verdicts::CheckResult;
+use scenarios::runner::{Outcome, PartialRun};
+use scenarios::teaching::for_player;
 use serde::{Deserialize, Serialize};
-use sim_core::__private::{Annotations, Record, Recording};
+use sim_core::observers::recording::{Annotations, Recording};
+use sim_core::records::Record;
 use sim_core::{History, Time};
 
 use crate::cli::error::{CliError, cli_error};
@@ -122,7 +127,7 @@ pub fn write_run_for(
     from: Option<Time>,
     dir: &Path,
 ) -> Result<Vec<PathBuf>, CliError> {
-    if !scenarios::__private::determinism::is_repeatable(&loaded.scenario)
+    if !scenarios::runner::determinism::is_repeatable(&loaded.scenario)
         && !observations.recording.has_window(loaded, &outcome, from)
     {
         say!(
@@ -345,8 +350,11 @@ fn write_report(
                 fault_lines: &loaded.scenario.fault_ids(),
                 duration: loaded.scenario.run.duration,
             };
-            let source =
-                Source { text: &loaded.text, overrides: &loaded.overrides, build: scenarios::build() };
+            let source = Source {
+                text: &loaded.text,
+                overrides: &loaded.overrides,
+                build: scenarios::format::build_id::build(),
+            };
             let result = |Finding { check, verdict, detail }| CheckResult { name: check, verdict, detail };
             let checks: Vec<CheckResult> = findings.iter().cloned().map(result).collect();
             let mut teaching = for_player(loaded, None, &stored.record, &checks);

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use reports::__private::Player;
+use reports::pages::player::Player;
 
 use crate::cli::error::{CliError, cli_error};
 

@@ -2,7 +2,8 @@
 
 use std::path::Path;
 
-use scenarios::__private::{Outcome, ValidScenario};
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::Outcome;
 
 pub fn protect(_: &Path) {}
 

@@ -3,10 +3,11 @@
 use std::sync::Arc;
 
 #[cfg(feature = "programs")]
-use scenarios::__private::ServerEvidence;
-use scenarios::__private::recording::{WholeRecording, run_for_player};
-use scenarios::__private::{Outcome, PartialRun, ValidScenario};
-use sim_core::__private::ProgressHandle;
+use bugs::explain::server_report::ServerEvidence;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::recording::{WholeRecording, run_for_player};
+use scenarios::runner::{Outcome, PartialRun};
+use sim_core::engine::limits::ProgressHandle;
 
 /// The parts of a run's files that its record lacks. The default has none, so that each takes another run.
 #[derive(Default)]

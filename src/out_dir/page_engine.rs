@@ -2,8 +2,9 @@
 
 use std::sync::Once;
 
-use reports::__private::has_engine;
-use scenarios::__private::{ValidScenario, registry};
+use reports::pages::player::source::has_engine;
+use scenarios::format::schema::registry;
+use scenarios::format::validated::ValidScenario;
 
 /// Prints the warning, once per process, if a page of `loaded` in a file cannot change its run.
 pub fn warn_if_missing(loaded: &ValidScenario, is_puzzle: bool) {
@@ -14,7 +15,7 @@ pub fn warn_if_missing(loaded: &ValidScenario, is_puzzle: bool) {
     }
     let advice = if registry::is_extended() {
         "use `play --serve`"
-    } else if has_engine(scenarios::build()) {
+    } else if has_engine(scenarios::format::build_id::build()) {
         return;
     } else {
         "`cargo xtask engine` builds one"

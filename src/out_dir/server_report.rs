@@ -2,7 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use scenarios::__private::{Outcome, ServerEvidence, ValidScenario};
+use bugs::explain::server_report::ServerEvidence;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::Outcome;
 
 use super::SERVERS;
 use crate::cli::error::CliError;

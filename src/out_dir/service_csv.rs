@@ -2,9 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
-use checks::__private::{graph_stats, tables};
-use scenarios::__private::{ValidScenario, goals};
-use sim_core::__private::Record;
+use checks::metric::services::graph_stats;
+use checks::tables;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::objectives::goals;
+use sim_core::records::Record;
 
 use crate::cli::error::CliError;
 

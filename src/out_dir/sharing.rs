@@ -3,8 +3,10 @@
 use std::path::Path;
 use std::sync::Once;
 
-use scenarios::__private::{Outcome, ValidScenario, for_sharing, without_quotes};
-use scenarios::programs::__private::secrets;
+use programs::secrets;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::Outcome;
+use scenarios::runner::driver::sharing::{for_sharing, without_quotes};
 
 use super::Observations;
 

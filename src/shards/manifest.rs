@@ -2,16 +2,15 @@
 
 use std::ops::Range;
 
+use scenarios::campaigns::seeds::SeedShard;
+use scenarios::format::build_id::{build, program};
+use scenarios::format::escape::{file_argument, quoted};
+use scenarios::format::validated::ValidScenario;
 use serde::{Deserialize, Serialize};
-
-use crate::campaigns::seeds::SeedShard;
-use crate::decide::compare::dominance::MARGIN;
-use crate::decide::compare::file::sources;
-use crate::decide::compare::{Comparison, Plan, Vary};
-use crate::decide::sweep;
-use crate::format::build_id::{build, program};
-use crate::format::escape::{file_argument, quoted};
-use crate::format::validated::ValidScenario;
+use studies::compare::dominance::MARGIN;
+use studies::compare::file::sources;
+use studies::compare::{Comparison, Plan, Vary};
+use studies::sweep;
 
 /// File name of the manifest in a shard's directory.
 pub const MANIFEST: &str = "shard.json";

@@ -4,27 +4,27 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
+use bugs::hunt::Hunt;
+use bugs::hunt::shard::{HUNTS, seeds_of};
+use scenarios::campaigns::folder::Folder;
+use scenarios::campaigns::log::{RUNS, WORLDS};
+use scenarios::campaigns::log_format::{Builds, Lines};
+use scenarios::campaigns::manifest::RunManifest;
+use scenarios::campaigns::premises::PremiseFile;
+use scenarios::campaigns::seeds::{SeedShard, Seeds};
+use scenarios::campaigns::{RunKey, RunTable};
+use scenarios::explore::{Explored, LoggedRun};
+use scenarios::format::build_id::build;
+use scenarios::format::error::ScenarioError;
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
 use serde::de::DeserializeOwned;
+use studies::compare::dominance::MARGIN;
+use studies::compare::file::sources;
+use studies::compare::{Comparison, Plan, Vary, candidates};
+use studies::sweep;
 
 use super::manifest::{ComparisonJob, Job, MANIFEST, Manifest};
-use crate::campaigns::folder::Folder;
-use crate::campaigns::log::{RUNS, WORLDS};
-use crate::campaigns::log_format::{Builds, Lines};
-use crate::campaigns::manifest::RunManifest;
-use crate::campaigns::premises::PremiseFile;
-use crate::campaigns::seeds::{SeedShard, Seeds};
-use crate::campaigns::{RunKey, RunTable};
-use crate::decide::compare::dominance::MARGIN;
-use crate::decide::compare::file::sources;
-use crate::decide::compare::{Comparison, Plan, Vary, candidates};
-use crate::decide::sweep;
-use crate::format::build_id::build;
-use crate::format::error::ScenarioError;
-use crate::format::validated::ValidScenario;
-use crate::resolve::load;
-use crate::search::explore::{Explored, LoggedRun};
-use crate::search::hunt::Hunt;
-use crate::search::hunt::shard::{HUNTS, seeds_of};
 
 /// The combined result and run log of a job's shards.
 pub struct Merged {
@@ -91,7 +91,7 @@ pub fn merge(dirs: &[PathBuf]) -> Result<Merged, ScenarioError> {
         // The programs that a scenario starts are a part of the build, from the moment when it is loaded.
         let own = RunManifest::read(&folder)?;
         if manifest.version.starts_with(&format!("{}.", build())) {
-            own.scenarios().keys().try_for_each(|hash| own.load(hash).map(drop))?;
+            own.scenarios().keys().try_for_each(|hash| own.scenario(hash).map(drop))?;
         }
         if let Some(reason) = PremiseFile::read(&folder, log)?.failure_of_shard() {
             return refuse(format!("{}: {reason} since this shard ran; run it again", dir.display()));

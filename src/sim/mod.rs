@@ -21,8 +21,13 @@ mod studies;
 use std::fmt;
 use std::sync::atomic::AtomicBool;
 
-use scenarios::__private::{ValidScenario, attempt, determinism, explore_with_caveats, input, load};
-use scenarios::{Campaign, Seeds};
+use scenarios::campaigns::Campaign;
+use scenarios::campaigns::seeds::Seeds;
+use scenarios::explore::explore_with_caveats;
+use scenarios::format::input;
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
+use scenarios::runner::{attempt, determinism};
 
 use crate::input::override_files;
 pub use nodes::Nodes;
@@ -113,7 +118,7 @@ impl Sim {
 }
 
 impl Error {
-    fn of(reason: impl fmt::Display) -> Error {
+    pub(crate) fn of(reason: impl fmt::Display) -> Error {
         Error(reason.to_string())
     }
 }

@@ -5,11 +5,11 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use models::__private::Capabilities;
-use models::{Cluster, Model, NodeState, StateView};
-use scenarios::__private::registry;
+use models::interface::capabilities::Capabilities;
+use models::interface::{Cluster, Model, NodeState, StateView};
+use scenarios::format::schema::registry;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use sim_core::__private::Step;
+use sim_core::engine::observer::Step;
 use sim_core::{Describe, Node, NodeGroup, Observer, Violation};
 
 use super::Sim;
@@ -138,7 +138,7 @@ impl<N: Node + Debug + 'static> Model for TestNodes<N> {
 impl<N: Node + Debug> Observer<N> for Invariants<N> {
     const NODES_ONLY: bool = true;
 
-    fn on_engine_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
         let nodes: Vec<&N> = step.states.live().map(|(_, node)| node).collect();
         for (name, holds) in &mut self.0 {
             if !holds(&nodes) {

@@ -2,7 +2,9 @@
 
 use std::fmt;
 
-use scenarios::__private::{Explored, Outcome, ValidScenario};
+use scenarios::explore::Explored;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::Outcome;
 
 /// The result of [`Sim::run`](super::Sim::run).
 pub struct Run {
@@ -61,7 +63,7 @@ impl Run {
 }
 
 impl Exploration {
-    pub(super) fn of(loaded: &ValidScenario, explored: Explored) -> Exploration {
+    pub(crate) fn of(loaded: &ValidScenario, explored: Explored) -> Exploration {
         Exploration { caveats: crate::testing::caveats(loaded, &explored), explored }
     }
 

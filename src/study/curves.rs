@@ -1,13 +1,15 @@
 //! Arranges the candidates of a study as curves: one setting along the axis, and a line for each value of the others.
 
-use checks::__private::FailureRate;
-use checks::Summary;
+use checks::metric::failure_rate::FailureRate;
+use checks::stats::summary::Summary;
 use indexmap::{IndexMap, IndexSet};
-use reports::__private::{Curve, CurvePoint, Curves, Estimate, Level, Line, Spacing};
-use scenarios::__private::field_paths::standard;
-use scenarios::__private::varied::{self, Setting};
-use scenarios::__private::{Candidate, Failures, RunTable};
+use reports::data::curve::{Curve, CurvePoint, Curves, Level, Line, Spacing};
+use reports::data::estimate::Estimate;
+use scenarios::campaigns::failures::Failures;
+use scenarios::campaigns::{Candidate, RunTable};
+use scenarios::catalog::field_paths::standard;
 use serde_json::{Value, json};
+use studies::varied::{self, Setting};
 
 use super::trend;
 

@@ -1,9 +1,11 @@
 //! The checks that fail in a study, whether or not its scenario expects that.
 
-use checks::__private::{FailureRate, Proportion};
-use scenarios::__private::{Candidate, Failures, RunTable};
+use checks::metric::failure_rate::FailureRate;
+use checks::stats::proportion::Proportion;
+use scenarios::campaigns::failures::Failures;
+use scenarios::campaigns::{Candidate, RunTable};
 use serde_json::{Value, json};
-use sim_core::__private::{counted, whole};
+use sim_core::types::number::{counted, whole};
 
 use crate::terminal::screen::Screen;
 

@@ -2,10 +2,13 @@
 
 use std::ops::Range;
 
-use checks::__private::metric::is_known;
-use checks::__private::{FailureRate, metric};
+use checks::metric::failure_rate::FailureRate;
+use checks::metric::{self, is_known};
 use indexmap::IndexSet;
-use scenarios::__private::{NamedCheck, Source, load, quoted};
+use scenarios::format::escape::quoted;
+use scenarios::resolve::load;
+use studies::compare::Source;
+use studies::options::named_check::NamedCheck;
 
 use crate::cli::error::{CliError, cli_error};
 

@@ -1,9 +1,14 @@
 //! Runs the seed of a capsule or a link with each candidate. That seed was chosen, so it is no evidence of a rate.
 
-use checks::__private::{FailureRate, LEVEL, Proportion, sign_test};
+use checks::metric::failure_rate::FailureRate;
+use checks::stats::paired::LEVEL;
+use checks::stats::permutation_test::sign_test;
+use checks::stats::proportion::Proportion;
 use checks::verdict::Verdict;
-use scenarios::__private::{Candidate, Failures, RunKey, RunTable, attempt};
-use scenarios::CheckResult;
+use scenarios::campaigns::failures::Failures;
+use scenarios::campaigns::{Candidate, RunKey, RunTable};
+use scenarios::runner::attempt;
+use scenarios::runner::verdicts::CheckResult;
 use serde_json::{Value, json};
 
 /// The label of the candidate with the overrides of `--change`.

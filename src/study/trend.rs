@@ -1,10 +1,12 @@
 //! Says in a sentence how a curve runs. A rise or a fall counts only if it stands out from the noise between seeds.
 
-use checks::__private::metric::is_latency;
-use checks::__private::{Difference, FailureRate, LEVEL};
-use reports::__private::{Curve, CurvePoint, Estimate, Line, MetricUnit, Spacing};
-use scenarios::__private::{RunKey, RunTable};
-use sim_core::__private::percent_trimmed;
+use checks::metric::failure_rate::FailureRate;
+use checks::metric::is_latency;
+use checks::stats::paired::{Difference, LEVEL};
+use reports::data::curve::{Curve, CurvePoint, Line, Spacing};
+use reports::data::estimate::{Estimate, MetricUnit};
+use scenarios::campaigns::{RunKey, RunTable};
+use sim_core::types::number::percent_trimmed;
 
 pub(super) fn headline(curve: &Curve, runs: &RunTable) -> String {
     [gaps(curve, runs), Some(course(curve, runs)), failures(curve, runs)].into_iter().flatten().collect()

@@ -4,7 +4,7 @@ use std::io::IsTerminal;
 use std::sync::LazyLock;
 
 use anstyle::{AnsiColor, Style};
-use scenarios::__private::visible;
+use scenarios::format::escape::visible;
 
 const VERDICTS: [(&str, Style); 3] = [
     ("pass", AnsiColor::Green.on_default().bold()),

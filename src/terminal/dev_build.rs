@@ -6,7 +6,7 @@ use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread;
 use std::time::Duration;
 
-use models::__private::IS_RELEASE_BUILD;
+use models::interface::IS_RELEASE_BUILD;
 
 use crate::terminal::progress_format::{clear, has_line};
 

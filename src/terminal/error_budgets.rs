@@ -3,10 +3,12 @@
 
 use std::fmt::Write as _;
 
-use checks::__private::{BurnWindow, Cause, in_days};
-use scenarios::__private::objectives::Objective;
-use scenarios::__private::{Outcome, ValidScenario, objectives};
-use sim_core::__private::{counted, moment, percent_fixed};
+use checks::properties::bounds::{BurnWindow, in_days};
+use checks::properties::error_budget::Cause;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::Outcome;
+use scenarios::runner::objectives::{Objective, objectives};
+use sim_core::types::number::{counted, moment, percent_fixed};
 use sim_core::{Ratio, Time};
 
 use crate::terminal::table::Column::{Left, Right};
@@ -29,7 +31,7 @@ pub fn summary(loaded: &ValidScenario, outcome: &Outcome) -> String {
 fn format_budget(objective: &Objective, outcome: &Outcome) -> String {
     let share = Ratio::new(objective.goal.share).map_or(String::new(), |share| share.to_string());
     let period = objective.period.map_or("the run".to_string(), in_days);
-    let checks::__private::BudgetReport { budget, causes } = &objective.account;
+    let checks::properties::error_budget::BudgetReport { budget, causes } = &objective.account;
     let at = |at: Time| moment(at.0, outcome.record.ended.0);
     let within = objective.goal.within;
     if objective.goal.share >= 1.0 {
@@ -110,7 +112,7 @@ fn sparkline(stretches: &[BurnWindow]) -> String {
 
 #[cfg(test)]
 mod tests {
-    use checks::__private::BurnWindow;
+    use checks::properties::bounds::BurnWindow;
 
     use super::{percent, sparkline};
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use sim_core::__private::{rough_bytes, rough_count, rough_duration};
+use sim_core::types::number::{rough_bytes, rough_count, rough_duration};
 
 use crate::cli::memory_guard;
 

@@ -21,7 +21,7 @@ pub(crate) mod table;
 use std::io::Write;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use scenarios::__private::{escaped_json, visible};
+use scenarios::format::escape::{escaped_json, visible};
 
 use crate::cli::error::CliError;
 

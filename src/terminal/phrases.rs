@@ -1,6 +1,6 @@
 //! Line wrapping, and sentences that several commands print.
 
-use sim_core::__private::{counted, percent_fixed, rounded_to};
+use sim_core::types::number::{counted, percent_fixed, rounded_to};
 
 /// Rounds a quantile like the mean whose `error` is given, but keeps two digits and whole numbers.
 pub fn quantile(value: f64, error: f64) -> String {

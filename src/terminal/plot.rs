@@ -1,6 +1,6 @@
 //! Draws a curve with characters.
 
-use reports::__private::{Curve, Spacing};
+use reports::data::curve::{Curve, Spacing};
 
 const COLUMNS: usize = 61;
 const ROWS: usize = 9;

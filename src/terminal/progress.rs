@@ -6,9 +6,11 @@ use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
-use scenarios::__private::{Progress, ValidScenario};
-use sim_core::__private::{ProgressHandle, short};
+use scenarios::campaigns::Progress;
+use scenarios::format::validated::ValidScenario;
 use sim_core::Time;
+use sim_core::engine::limits::ProgressHandle;
+use sim_core::types::number::short;
 
 use crate::cli::memory_guard::{self, MemoryGauge, MemoryPressure};
 use crate::cli::signals::{self, quietly};

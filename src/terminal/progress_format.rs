@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-use scenarios::__private::escaped_json;
+use scenarios::format::escape::escaped_json;
 
 /// Interval between progress updates.
 pub const REFRESH_INTERVAL: Duration = Duration::from_millis(100);

@@ -7,9 +7,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::Duration;
 
-use scenarios::__private::{ValidScenario, limits};
-use sim_core::__private::{ProgressHandle, rough_count, rough_duration};
+use scenarios::format::limits;
+use scenarios::format::validated::ValidScenario;
 use sim_core::Time;
+use sim_core::engine::limits::ProgressHandle;
+use sim_core::types::number::{rough_count, rough_duration};
 
 use crate::cli::memory_guard::{self, MemoryGauge, MemoryPressure};
 use crate::terminal::estimate::{Estimate, has_grounds};

@@ -3,9 +3,9 @@
 use std::fmt::{self, Display};
 use std::path::Path;
 
-use reports::__private::PAGE;
-use scenarios::__private::ValidScenario;
-use scenarios::__private::replay::command;
+use reports::pages::atomic_write::PAGE;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::replay::command;
 
 #[derive(Clone, Debug, Default)]
 pub struct Screen {

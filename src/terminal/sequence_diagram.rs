@@ -1,7 +1,7 @@
 //! Renders messages as a text sequence diagram: a column for each node and client, with time running downward.
 
-use scenarios::__private::{shortened, visible};
-use sim_core::__private::TraceLine;
+use scenarios::format::escape::{shortened, visible};
+use sim_core::observers::trace::TraceLine;
 
 /// Maximum number of columns. With more participants, no diagram is drawn.
 const COLUMNS_MAX: usize = 12;
@@ -108,8 +108,8 @@ fn arrow((from, to): (usize, usize), lost: bool, count: usize, width: usize) -> 
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::TraceLine;
     use sim_core::Time;
+    use sim_core::observers::trace::TraceLine;
 
     use super::diagram;
 

@@ -1,11 +1,14 @@
 //! Formats the summary tables for a run of a service graph: rate, errors and duration (RED); utilization, saturation
 //! and errors (USE); the calls between services; and the critical path.
 
-use checks::__private::metric::{self, Unit};
-use checks::__private::{GraphStats, SERVICE_MEASURES, graph_stats};
-use reports::__private::{FigureTable, service_tables};
-use scenarios::__private::Outcome;
-use sim_core::__private::{Record, Series, number, percent_fixed};
+use checks::metric;
+use checks::metric::declaration::Unit;
+use checks::metric::services::{GraphStats, SERVICE_MEASURES, graph_stats};
+use reports::data::service_tables::{FigureTable, service_tables};
+use scenarios::runner::Outcome;
+use sim_core::records::Record;
+use sim_core::records::series::Series;
+use sim_core::types::number::{number, percent_fixed};
 
 use crate::terminal::table::Column::{Left, Right};
 use crate::terminal::table::Table;

@@ -4,14 +4,15 @@ use std::cell::Cell;
 use std::fmt::Write as _;
 use std::time::Duration;
 
-use checks::__private::findings::Kind;
-use scenarios::__private::{
-    Budget, DecidingStep, Narrative, Outcome, Statement, Trial, TrialResult, ValidScenario, narrate, visible,
-};
-use scenarios::CheckResult;
+use bugs::explain::{Budget, DecidingStep, Narrative, Statement, Trial, TrialResult, narrate};
+use checks::findings::Kind;
+use scenarios::format::escape::visible;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::Outcome;
+use scenarios::runner::verdicts::CheckResult;
 use serde_json::{Value, json};
-use sim_core::__private::{counted, whole};
 use sim_core::Time;
+use sim_core::types::number::{counted, whole};
 
 use super::progress_format::{Update, clear, has_line, is_json, now};
 use super::sequence_diagram::diagram;

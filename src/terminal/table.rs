@@ -1,7 +1,7 @@
 //! Terminal tables: plain columns, two spaces apart, without borders.
 
 use comfy_table::{CellAlignment, ColumnConstraint, Width, presets};
-use scenarios::__private::visible;
+use scenarios::format::escape::visible;
 
 /// Spaces between two columns.
 const GAP: u16 = 2;

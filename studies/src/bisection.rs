@@ -1,6 +1,6 @@
 //! Narrows down the values at which a system turns from good to bad, several thresholds at a time.
 
-use crate::decide::options::parameter::{Range, three_digits};
+use crate::options::parameter::{Range, three_digits};
 
 /// Two values on either side of a threshold. Either may be the greater one.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -60,7 +60,7 @@ pub(super) fn narrow<E>(
 #[cfg(test)]
 mod tests {
     use super::{Bracket, Range, narrow};
-    use crate::decide::options::parameter::Unit;
+    use crate::options::parameter::Unit;
 
     fn search(good: f64, bad: f64, whole: bool, is_bad: fn(f64) -> Option<bool>) -> [f64; 2] {
         let unit = Unit::Suffix(String::new());

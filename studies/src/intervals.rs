@@ -1,8 +1,10 @@
 //! The 95% intervals of a study's means: binomial for a failure rate, and from Student's t for other metrics.
 
-use checks::__private::{Difference, FailureRate, Proportion};
-use checks::Summary;
-use sim_core::__private::mean_with_interval;
+use checks::metric::failure_rate::FailureRate;
+use checks::stats::paired::Difference;
+use checks::stats::proportion::Proportion;
+use checks::stats::summary::Summary;
+use sim_core::types::number::mean_with_interval;
 
 /// Returns the counts behind the mean of a failure rate, or `None` for another metric.
 pub(super) fn proportion(metric: &str, summary: &Summary) -> Option<Proportion> {

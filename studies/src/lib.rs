@@ -4,14 +4,14 @@
 //! judge what users get. `varied` finds the settings in which candidates differ, `intervals` the errors of their means,
 //! and `bisection` a threshold.
 
-pub(crate) mod advise;
-pub(crate) mod bad_days;
+pub mod advise;
+pub mod bad_days;
 mod bisection;
-pub(crate) mod capacity;
-pub(crate) mod compare;
-pub(crate) mod harm;
+pub mod capacity;
+pub mod compare;
+pub mod harm;
 mod intervals;
-pub(crate) mod metastable;
-pub(crate) mod options;
-pub(crate) mod sweep;
-pub(crate) mod varied;
+pub mod metastable;
+pub mod options;
+pub mod sweep;
+pub mod varied;

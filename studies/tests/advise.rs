@@ -4,11 +4,13 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;
 
-use scenarios::__private::{
-    Advice, BasicRequirements, Consistency, Evidence, Requirements, RunKey, RunSummary, RunTable, STARTER,
-    Study, Subject, ValidScenario, run,
-};
-use scenarios::{Campaign, RunOptions};
+use scenarios::campaigns::{Campaign, RunKey, RunSummary, RunTable};
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{RunOptions, run};
+use studies::advise::requirements::Subject;
+use studies::advise::requirements_file::Consistency;
+use studies::advise::result::Evidence;
+use studies::advise::{Advice, BasicRequirements, Requirements, STARTER, Study};
 
 fn study(set: &[&str], seeds: std::ops::Range<u64>) -> Study {
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();

@@ -2,8 +2,10 @@
 
 use std::sync::atomic::AtomicBool;
 
-use scenarios::__private::{ValidScenario, hunt, run, shrink};
-use scenarios::RunOptions;
+use bugs::hunt::hunt;
+use bugs::shrink::shrink;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{RunOptions, run};
 
 /// Any one replica serves a read or a write, and anti-entropy repairs the others. Writes stop long before faults do.
 const EVENTUAL: &str = "(

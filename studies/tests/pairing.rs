@@ -3,10 +3,12 @@
 
 use std::sync::atomic::AtomicBool;
 
-use checks::__private::{half_width, mean_variance};
-use scenarios::__private::compare::Plan;
-use scenarios::__private::{MARGIN, Metric, MetricComparison, SeedShard, Source, candidates};
-use scenarios::Campaign;
+use checks::stats::{half_width, mean_variance};
+use scenarios::campaigns::Campaign;
+use scenarios::campaigns::seeds::SeedShard;
+use studies::compare::dominance::MARGIN;
+use studies::compare::{MetricComparison, Plan, Source, candidates};
+use studies::options::metric::Metric;
 
 const WORLDS: u64 = 12;
 

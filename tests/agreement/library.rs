@@ -62,7 +62,7 @@ fn bad_input_is_an_error() {
 
 #[test]
 fn the_released_scenario_reaches_newer_settings() {
-    let mut scenario = scenarios::load("solo/restart", &[]).unwrap().scenario;
+    let mut scenario = scenarios::resolve::load("solo/restart", &[]).unwrap().scenario;
     scenario.set("backoff=Exponential(base: 1ms, cap: 1s, factor: 1.5)").unwrap();
     assert!(scenario.set("factor=0").is_err());
     scenario.clients[0].retry.attempts = 77;

@@ -6,9 +6,12 @@ use std::panic::catch_unwind;
 use std::process::Command;
 use std::sync::LazyLock;
 
-use models::Raft;
-use scenarios::__private::{self as living, CheckSpec, quietly};
-use scenarios::{Exploration, RunOptions};
+use models::consensus::raft::Raft;
+use scenarios::explore::Exploration;
+use scenarios::format::schema::{self, CheckSpec};
+use scenarios::resolve;
+use scenarios::runner::RunOptions;
+use scenarios::runner::panics::quietly;
 use serde_json::{Value, json};
 use sim_core::Describe as _;
 use squall::testing::{check, check_scenario};
@@ -24,10 +27,10 @@ const DOUBTFUL: [&str; 3] = [LIGHT, IDLE_FAULT, "checks+=Invariants"];
 const SHORT_EVENTS: u64 = 1000;
 
 /// Returns the scenarios of the library.
-pub(super) fn library() -> &'static [(&'static str, living::Scenario)] {
-    static LIBRARY: LazyLock<Vec<(&str, living::Scenario)>> = LazyLock::new(|| {
-        let load = |name| (name, living::load(name, &[]).expect("a library scenario").scenario);
-        living::library::names().into_iter().map(load).collect()
+pub(super) fn library() -> &'static [(&'static str, schema::Scenario)] {
+    static LIBRARY: LazyLock<Vec<(&str, schema::Scenario)>> = LazyLock::new(|| {
+        let load = |name| (name, resolve::load(name, &[]).expect("a library scenario").scenario);
+        scenarios::format::library::names().into_iter().map(load).collect()
     });
     &LIBRARY
 }
@@ -48,8 +51,8 @@ fn printed(value: &Value) -> Value {
 fn assert_agree(name: &str, set: &[&str]) -> (Value, bool) {
     let (_, expected) = command_line(&["run", "--seed", "1"], name, set);
     let overrides = Vec::from_iter(set.iter().map(ToString::to_string));
-    let loaded = scenarios::load(name, &overrides).expect("a valid scenario");
-    let outcome = scenarios::commands::run(&loaded, 1, &RunOptions::default());
+    let loaded = scenarios::resolve::load(name, &overrides).expect("a valid scenario");
+    let outcome = scenarios::runner::run(&loaded, 1, &RunOptions::default());
     for (key, value) in printed(&outcome.to_json()).as_object().expect("an object") {
         assert_eq!(*value, expected[key], "{name} {set:?}: {key}");
     }

@@ -236,7 +236,7 @@ fn the_clients_of_the_starter_scenario_discard_late_replies() {
     let path = folder("starter").join("mine.ron");
     let path = path.to_str().expect("a path");
     assert_eq!(code(&squall(&["new", path])), 0);
-    let scenario = scenarios::__private::load(path, &[]).expect("a valid scenario").scenario;
+    let scenario = scenarios::resolve::load(path, &[]).expect("a valid scenario").scenario;
     assert_eq!(scenario.clients[0].failures.late_replies, Some(sim_core::LateReplies::Discard));
 }
 

@@ -2,9 +2,10 @@
 //! data loss must be detected from the replicas' state even if no client reads. Also tests that validation rejects
 //! meaningless scenarios.
 
-use checks::__private::graph_stats;
-use scenarios::__private::{Outcome, ValidScenario, load, run};
-use scenarios::RunOptions;
+use checks::metric::services::graph_stats;
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
+use scenarios::runner::{Outcome, RunOptions, run};
 
 fn parse(text: &str, set: &[&str]) -> ValidScenario {
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();

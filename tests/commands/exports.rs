@@ -193,7 +193,7 @@ fn every_format_keeps_to_from_and_until() {
     let window = ["--from", "1.8s", "--set", faults];
     for scenario in ["raft/healthy", "service/n-plus-one"] {
         for (format, _) in
-            scenarios::__private::Format::ALL.into_iter().filter(|(name, _)| *name != "prometheus")
+            scenarios::exports::Format::ALL.into_iter().filter(|(name, _)| *name != "prometheus")
         {
             let more = ["--set", "model.Service.trace_every=Some(1)"];
             let more = if scenario.starts_with("service") { &more[..] } else { &[] };

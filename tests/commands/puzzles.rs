@@ -184,7 +184,7 @@ fn a_file_of_links_is_read_as_people_save_it() {
 #[test]
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_variants_of_the_library_need_different_moves() {
-    use scenarios::__private::library;
+    use scenarios::format::library;
     let has_variants = |name: &&str| library::text(name).is_some_and(|text| text.contains(" variants: ("));
     let names: Vec<&str> = library::names().into_iter().filter(has_variants).collect();
     assert!(names.len() >= 9, "{names:?}");

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 
-use models::{Model, Solo};
+use models::interface::Model;
+use models::stores::solo::Solo;
 use squall::testing::{check, check_capsule};
 
 use crate::common::{code, err, folder, squall};
@@ -91,7 +92,7 @@ fn a_printed_test_fails_until_the_mistake_is_gone() {
     assert!(head.contains("squall::testing::check_capsule::<squall::models::Raft>("), "{printed}");
     let (capsule, end) = rest.split_once("\"#").expect("its end");
     assert_eq!(end, ",\n    );\n}\n");
-    let raft = check_capsule::<models::Raft>;
+    let raft = check_capsule::<models::consensus::raft::Raft>;
     let found = fails(|| raft(capsule));
     assert!(found.contains("linearizable"), "{found}");
     raft(&capsule.replace("LeaderLocal", "ReadIndex"));
@@ -106,39 +107,39 @@ fn a_printed_test_names_models_as_rust_does() {
         };
     }
     let paths = paths![
-        models::Chain,
-        models::Contention,
-        models::Crdt,
-        models::Detectors,
-        models::AntiEntropy,
-        models::Plumtree,
-        models::PushSum,
-        models::Rumor,
-        models::Etcd,
-        models::Kafka,
-        models::Patroni,
-        models::RabbitMq,
-        models::Sentinel,
-        models::ZooKeeper,
-        models::LockService,
-        models::PartitionedLog,
-        models::Paxos,
+        models::stores::chain::Chain,
+        models::coordination::contention::Contention,
+        models::epidemic::crdt::Crdt,
+        models::epidemic::detector_benchmark::Detectors,
+        models::epidemic::gossip::anti_entropy::AntiEntropy,
+        models::epidemic::gossip::plumtree::Plumtree,
+        models::epidemic::gossip::push_sum::PushSum,
+        models::epidemic::gossip::rumor::Rumor,
+        models::consensus::raft::Etcd,
+        models::messaging::log::kafka::Kafka,
+        models::stores::primary_backup::patroni::Patroni,
+        models::messaging::queue::rabbitmq::RabbitMq,
+        models::stores::redis::Sentinel,
+        models::consensus::zab::ZooKeeper,
+        models::coordination::lock::LockService,
+        models::messaging::log::PartitionedLog,
+        models::consensus::paxos::Paxos,
         models::Pbft,
         models::TaskQueue,
-        models::Quorum,
-        models::Raft,
-        models::Replication,
-        models::Service,
-        models::Solo,
-        models::Swim,
-        models::Synod,
-        models::Transactions,
-        models::Zab,
+        models::stores::quorum::Quorum,
+        models::consensus::raft::Raft,
+        models::stores::primary_backup::Replication,
+        models::services::Service,
+        models::stores::solo::Solo,
+        models::epidemic::swim::Swim,
+        models::consensus::paxos::Synod,
+        models::coordination::transaction::Transactions,
+        models::consensus::zab::Zab,
     ];
     let mut found = BTreeMap::new();
-    for name in scenarios::__private::library::names() {
+    for name in scenarios::format::library::names() {
         let model =
-            scenarios::__private::load(name, &[]).unwrap_or_else(|reason| panic!("{reason}")).scenario.model;
+            scenarios::resolve::load(name, &[]).unwrap_or_else(|reason| panic!("{reason}")).scenario.model;
         found.insert(model.name(), model.type_path());
     }
     assert_eq!(found, paths, "a new model has its path in `paths!`");

@@ -87,7 +87,7 @@ fn a_page_reads_no_files_but_reruns_a_scenario_that_names_one() {
     std::fs::write(&scenario, text).expect("a file");
     std::fs::write(&arrivals, "0.25\n").expect("a file");
     let served = serve(&[&scenario]);
-    let loaded = scenarios::__private::load(&scenario, &[]).expect("a scenario");
+    let loaded = scenarios::resolve::load(&scenario, &[]).expect("a scenario");
     let judge = |text: &str, set: &[&str]| {
         served.ask(&json!({ "judge": { "name": scenario, "text": text, "set": set } }))
     };
@@ -155,7 +155,7 @@ fn a_site_needs_an_engine_and_overwrites_only_itself() {
     assert!(String::from_utf8_lossy(&squall(&arguments).stderr).contains("did not write this file"));
     assert_eq!(std::fs::read_to_string(&home).expect("the file"), "mine");
     std::fs::remove_file(&home).expect("the file");
-    let has_engine = reports::__private::has_engine(scenarios::build());
+    let has_engine = reports::pages::player::source::has_engine(scenarios::format::build_id::build());
     for _ in 0..2 {
         assert_eq!(squall(&arguments).status.code(), Some(if has_engine { 0 } else { 2 }));
         assert_eq!(home.exists(), has_engine);

@@ -3,8 +3,11 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::Command;
 
-use models::Raft;
-use scenarios::__private::{Capsule, Recheck, with_jobs};
+use bugs::regressions::Recheck;
+use bugs::regressions::{failure_of, recheck};
+use models::consensus::raft::Raft;
+use scenarios::format::capsule::Capsule;
+use scenarios::runner::parallel::with_jobs;
 use squall::testing::{check, check_capsule};
 
 use crate::common::{code, err, folder, squall};
@@ -82,12 +85,12 @@ fn a_test_fails_after_a_change_that_hides_its_bug_from_the_saved_run() {
         (LOST_WRITE, "12ms", "8ms", "read nil"),
     ] {
         let changed = text.replace(from, to);
-        assert!(capsule(text).failure().is_some() && capsule(&changed).failure().is_none(), "{to}");
+        assert!(failure_of(&capsule(text)).is_some() && failure_of(&capsule(&changed)).is_none(), "{to}");
         let message = fails(|| check_capsule::<Raft>(&changed));
         assert!(message.contains("passes by a change of timing") && message.contains(failure), "{message}");
         // The message ends with a capsule that fails as it is.
         let found = capsule(&message[message.find("Capsule(").expect("a capsule")..]);
-        assert!(matches!(found.recheck(), Recheck::Fails(_)), "{message}");
+        assert!(matches!(recheck(&found), Recheck::Fails(_)), "{message}");
         // A bug that comes back after its fix fails the test too.
         fails(|| check_capsule::<Raft>(&without_fingerprint(&changed)));
     }
@@ -96,7 +99,7 @@ fn a_test_fails_after_a_change_that_hides_its_bug_from_the_saved_run() {
 #[test]
 fn the_search_does_not_depend_on_threads() {
     let changed = capsule(&FORGOTTEN_VOTE.replace(TIMEOUT, SHORTER_TIMEOUT));
-    let found = |jobs| match with_jobs(jobs, || changed.recheck()) {
+    let found = |jobs| match with_jobs(jobs, || recheck(&changed)) {
         Recheck::FailsNearby(found, _) => found.to_text(),
         other => panic!("{other:?}"),
     };
@@ -107,12 +110,12 @@ fn the_search_does_not_depend_on_threads() {
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_capsule_that_tests_nothing_is_stale() {
     let fixed = without_fingerprint(&LOST_WRITE.replace("persistence: Unsynced", "persistence: Synced"));
-    assert!(matches!(capsule(&fixed).recheck(), Recheck::Passes));
+    assert!(matches!(recheck(&capsule(&fixed)), Recheck::Passes));
     for (from, to, reason) in [
         (r#"At("500ms")"#, "On(event: Crashes)", "none of its faults was injected"),
         ("[Linearizable]", "[Invariants]", "has no check \"linearizable\""),
     ] {
-        let Recheck::Stale(reasons) = capsule(&fixed.replace(from, to)).recheck() else { panic!("{to}") };
+        let Recheck::Stale(reasons) = recheck(&capsule(&fixed.replace(from, to))) else { panic!("{to}") };
         assert!(reasons.concat().contains(reason), "{reasons:?}");
     }
 }

@@ -1,8 +1,10 @@
 //! Tests that verdicts and charts agree with the header comments of library files: stale has one meaning, and a
 //! comparison charts the metrics that it is about.
 
-use checks::__private::metric::is_known;
-use scenarios::__private::{Header, library, sources};
+use checks::metric::is_known;
+use scenarios::format::header_comment::Header;
+use scenarios::format::library;
+use studies::compare::file::sources;
 
 use crate::common::{folder, json, out, squall};
 

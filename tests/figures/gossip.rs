@@ -1,12 +1,11 @@
 //! Tests of epidemic protocols against published results, mainly Demers et al. 1987 (see the references in ../shared).
 
-use scenarios::__private::run;
-use scenarios::RunOptions;
+use scenarios::runner::{RunOptions, run};
 
 /// Runs scenario `name` with overrides and returns each metric's mean over the seeds.
 fn means<const N: usize>(name: &str, set: &[&str], seeds: u64, metrics: [&str; N]) -> [f64; N] {
     let set: Vec<String> = set.iter().map(|text| (*text).to_string()).collect();
-    let loaded = scenarios::__private::load(name, &set).unwrap_or_else(|error| panic!("{error}"));
+    let loaded = scenarios::resolve::load(name, &set).unwrap_or_else(|error| panic!("{error}"));
     let mut sums = [0.0; N];
     for seed in 1..=seeds {
         let outcome = run(&loaded, seed, &RunOptions { unchecked: true });
@@ -294,7 +293,7 @@ fn a_broadcast_tree_takes_any_detector() {
         println!("{detector}: reliability {reliability}, the first neighbour gives up after {first} ms");
         assert!(reliability > 0.99 && first < 2_000.0, "{detector}: {reliability}, {first} ms");
     }
-    let refused = scenarios::__private::load(
+    let refused = scenarios::resolve::load(
         "gossip/plumtree-repair",
         &[named("NfdS(interval: \"500ms\", shift: \"500ms\")")],
     );

@@ -4,16 +4,15 @@
 //! The paper's visibility times come from a sweep that stops at the first step with few stale reads, so they are 4 to
 //! 15% below the stated quantile. These tests measure the quantile itself.
 
-use checks::__private::summary::percentile;
-use scenarios::__private::run;
-use scenarios::RunOptions;
+use checks::stats::summary::percentile;
+use scenarios::runner::{RunOptions, run};
 use sim_core::Call;
 
 /// Returns the p99.9 read latency, write latency and visibility time in ms, and the share of immediately consistent
 /// reads, pooled over the seeds.
 fn figures(name: &str, r: u32, w: u32, seeds: u64) -> [f64; 4] {
     let set = [format!("model.Quorum.r=Replicas({r})"), format!("model.Quorum.w=Replicas({w})")];
-    let loaded = scenarios::__private::load(name, &set).expect("a scenario of the library");
+    let loaded = scenarios::resolve::load(name, &set).expect("a scenario of the library");
     let (mut reads, mut writes, mut late) = (Vec::new(), Vec::new(), Vec::new());
     for seed in 1..=seeds {
         let record = run(&loaded, seed, &RunOptions { unchecked: true }).record;
@@ -91,8 +90,8 @@ fn pbs_disk() {
 #[test]
 fn k_staleness_of_partial_quorums() {
     for (r, expected) in [("One", [1.0 / 3.0, 0.556, 0.704]), ("Replicas(2)", [0.667, 0.889, 0.963])] {
-        let loaded = scenarios::__private::load("quorum/k-staleness", &[format!("model.Quorum.r={r}")])
-            .expect("loads");
+        let loaded =
+            scenarios::resolve::load("quorum/k-staleness", &[format!("model.Quorum.r={r}")]).expect("loads");
         let metrics = run(&loaded, 1, &RunOptions { unchecked: true }).metrics;
         for (k, theirs) in (1..=3).zip(expected) {
             let ours = metrics[&format!("within_{k}_versions")];
@@ -161,7 +160,7 @@ fn pbs_ymmr() {
 /// Returns the number of failed reads and the total number of reads.
 fn unavailable(set: &[&str], seeds: u64) -> (f64, f64) {
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();
-    let loaded = scenarios::__private::load("quorum/availability", &set).expect("loads");
+    let loaded = scenarios::resolve::load("quorum/availability", &set).expect("loads");
     let (mut ok, mut all) = (0, 0);
     for seed in 1..=seeds {
         let history = run(&loaded, seed, &RunOptions { unchecked: true }).record.history;

@@ -1,7 +1,7 @@
 //! Reproduces published results on Raft elections with library scenarios that state every parameter.
 
-use scenarios::__private::{load, run};
-use scenarios::RunOptions;
+use scenarios::resolve::load;
+use scenarios::runner::{RunOptions, run};
 
 /// Returns the value of `metric` for each seed, skipping runs that lack it.
 fn samples(name: &str, overrides: &[String], metric: &str, seeds: u64) -> Vec<f64> {

@@ -7,10 +7,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use scenarios::__private::{Scenario, library, load};
+use scenarios::format::library;
+use scenarios::format::schema::Scenario;
+use scenarios::resolve::load;
 use serde_json::Value;
-use sim_core::__private::{Member, Shape};
 use sim_core::Describe;
+use sim_core::types::describe::{Member, Shape};
 
 use super::odd_values::{Case, check};
 

@@ -8,8 +8,9 @@ use std::os::unix::process::ExitStatusExt;
 use std::process::Command;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use scenarios::__private::field_paths::of_scenario;
-use scenarios::__private::{FieldPath, library, load};
+use scenarios::catalog::field_paths::{FieldPath, of_scenario};
+use scenarios::format::library;
+use scenarios::resolve::load;
 
 /// A test case: a scenario name and an override.
 pub(crate) type Case = (&'static str, String);

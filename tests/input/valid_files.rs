@@ -1,7 +1,9 @@
 //! Tests that validation and default limits let valid scenarios run to completion.
 
-use scenarios::__private::{Outcome, ValidScenario, limits, load, run};
-use scenarios::RunOptions;
+use scenarios::format::limits;
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
+use scenarios::runner::{Outcome, RunOptions, run};
 
 fn loaded(name: &str, set: &[&str]) -> Result<ValidScenario, String> {
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();

@@ -10,11 +10,14 @@
 use std::fs;
 use std::path::Path;
 
-use checks::__private::{Query, QueryArgs};
-use checks::{ReadOptions, read_file};
+use checks::histories::{ReadOptions, read_file};
+use checks::query::{Query, QueryArgs};
 use devtools::book::page::{self, Figure, Material};
 use devtools::book::{contents, fields, links, site, vocabulary};
-use scenarios::__private::{Action, Header, ValidScenario, library, load};
+use scenarios::format::header_comment::{Action, Header};
+use scenarios::format::library;
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
 
 const PAGE: &str = include_str!("../../book/src/scenario-format.md");
 
@@ -163,13 +166,13 @@ fn every_fault_has_a_test_that_the_book_names() {
     ];
     let tests: String =
         files.iter().map(|file| fs::read_to_string(engine.join(file)).expect("a file of tests")).collect();
-    let named: Vec<&str> = sim_core::Fault::ORIGINS.iter().map(|(name, ..)| *name).collect();
-    let all: Vec<&str> = sim_core::Fault::CATALOGUE.iter().map(|(name, _)| *name).collect();
+    let named: Vec<&str> = devtools::book::fault_origins::ORIGINS.iter().map(|(name, ..)| *name).collect();
+    let all: Vec<&str> = sim_core::faults::Fault::CATALOGUE.iter().map(|(name, _)| *name).collect();
     assert_eq!(named, all);
-    for (fault, _, test) in sim_core::Fault::ORIGINS {
+    for (fault, _, test) in devtools::book::fault_origins::ORIGINS {
         assert!(tests.contains(&format!("#[test]\nfn {test}()")), "{fault}: there is no test {test}");
     }
-    for (fault, _) in &sim_core::__private::FaultKind::CATALOGUE[named.len()..] {
+    for (fault, _) in &sim_core::faults::FaultKind::CATALOGUE[named.len()..] {
         assert!(tests.contains(&format!("Fault::{fault}")), "no test of sim-core injects {fault}");
     }
     let page = vocabulary::vocabulary();
@@ -197,7 +200,7 @@ fn every_fault_has_a_test_that_the_book_names() {
 fn the_tables_of_the_format_come_from_the_types() {
     let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("book/src/scenario-format.md");
     let page = fields::with_tables(&fs::read_to_string(page).expect("a page")).expect("known paths");
-    for model in scenarios::__private::catalog::list(scenarios::__private::Kind::Models) {
+    for model in scenarios::catalog::list(scenarios::catalog::Kind::Models) {
         assert!(page.contains(&format!("| `{}` |", model.name)), "{} is missing", model.name);
     }
     assert!(page.contains("| `tie_break` | `Option<u64>` | Seed that shuffles"));

@@ -3,7 +3,8 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use scenarios::__private::{Referee, library};
+use scenarios::format::library;
+use scenarios::teaching::Referee;
 
 use crate::common::{code, err, folder, json, out, squall};
 

@@ -3,7 +3,7 @@
 use std::io::{BufRead, BufReader};
 use std::process::{Command, Stdio};
 
-use models::__private::IS_RELEASE_BUILD;
+use models::interface::IS_RELEASE_BUILD;
 use serde_json::Value;
 
 use crate::common::{DEV_BUILD_HINT, err, squall};

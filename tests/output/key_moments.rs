@@ -1,10 +1,11 @@
 //! End-to-end tests of the wording of faults and of the platform's actions.
 
-use checks::__private::findings;
-use scenarios::__private::{load, run};
-use scenarios::RunOptions;
+use checks::findings;
+use scenarios::resolve::load;
+use scenarios::runner::{RunOptions, run};
 use serde_json::json;
-use sim_core::__private::{Fault, FaultKind, Record};
+use sim_core::faults::{Fault, FaultKind};
+use sim_core::records::Record;
 
 use crate::common::{err, folder, out, squall};
 

@@ -106,7 +106,7 @@ impl Project {
 }
 
 fn failure(test: impl FnOnce() + std::panic::UnwindSafe) -> String {
-    let panic = scenarios::__private::quietly(|| catch_unwind(test)).expect_err("the test fails");
+    let panic = scenarios::runner::panics::quietly(|| catch_unwind(test)).expect_err("the test fails");
     panic.downcast_ref::<String>().expect("a message").clone()
 }
 

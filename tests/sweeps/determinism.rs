@@ -1,7 +1,7 @@
 //! Tests that each scenario of the library repeats.
 
-use scenarios::__private::determinism::check;
-use scenarios::__private::load;
+use scenarios::resolve::load;
+use scenarios::runner::determinism::check;
 
 use super::sample;
 

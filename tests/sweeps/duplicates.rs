@@ -1,7 +1,8 @@
 //! Tests leaderless stores and membership protocols on links that duplicate messages.
 
-use scenarios::__private::{ValidScenario, load, run};
-use scenarios::RunOptions;
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
+use scenarios::runner::{RunOptions, run};
 
 use super::sample;
 

@@ -2,8 +2,9 @@
 
 use std::sync::atomic::AtomicBool;
 
+use bugs::hunt::{ROUND, hunt};
 use devtools::scoreboard::ordinary;
-use scenarios::__private::{ROUND, hunt, load};
+use scenarios::resolve::load;
 
 #[test]
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]

@@ -3,12 +3,19 @@
 
 use std::collections::BTreeSet;
 
+use bugs::explain::{STEPS_MAX, story};
+use bugs::regressions::failure_of;
 use checks::verdict::Verdict;
 use devtools::scoreboard::cure::{Rejection, Search, cures, fixed, search, search_ordinary};
 use devtools::scoreboard::ordinary;
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
-use scenarios::__private::{Capsule, Header, STEPS_MAX, ValidScenario, library, load, run, story};
-use scenarios::{CheckResult, RunOptions};
+use scenarios::format::capsule::Capsule;
+use scenarios::format::header_comment::Header;
+use scenarios::format::library;
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
+use scenarios::runner::verdicts::CheckResult;
+use scenarios::runner::{RunOptions, run};
 
 /// Number of seeds to test besides the scenario's default.
 const SEEDS: u64 = 2;
@@ -76,7 +83,7 @@ fn every_bug_is_cured_by_its_fix_on_the_capsule_of_a_hunt() {
         let capsule =
             Capsule::parse(&find.capsule.to_text(), name).unwrap_or_else(|reason| panic!("{reason}"));
         let cured = Capsule { loaded: fixed(name, &find.capsule.loaded).expect("a fix"), ..capsule.clone() };
-        if capsule.failure().is_none() || cured.failure().is_some() {
+        if failure_of(&capsule).is_none() || failure_of(&cured).is_some() {
             complaints
                 .push(format!("{name}: the capsule of run {} does not show the bug and its cure", find.run));
         }
@@ -117,7 +124,7 @@ fn every_safety_bug_can_be_switched_on_and_off_in_an_ordinary_scenario() {
 fn a_bug_that_needs_a_fault_is_found_from_an_ordinary_scenario() {
     let search = search_ordinary("queue/lost-with-worker", 200).expect("a safety bug");
     let capsule = search.find.expect("a find").capsule;
-    assert!(!capsule.loaded.scenario.faults.is_empty() && capsule.failure().is_some());
+    assert!(!capsule.loaded.scenario.faults.is_empty() && failure_of(&capsule).is_some());
     assert!(search_ordinary("raft/deaf-leader", 200).is_none(), "it breaks only availability");
 }
 
@@ -142,7 +149,7 @@ fn a_failure_that_stays_with_the_fix_is_no_find() {
     let power_loss =
         r#"faults=[(when: At("7s"), target: All, fault: Crash(LoseUnsynced), lasts: Fixed("1s"))]"#;
     let other = capsule("log/min-isr", "delivery", &[power_loss]);
-    assert!(other.failure().is_some());
+    assert!(failure_of(&other).is_some());
     assert!(
         matches!(cures("log/min-isr", &other), Err(Rejection::Fails(reason)) if reason.contains("lost record"))
     );

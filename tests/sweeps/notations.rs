@@ -1,6 +1,7 @@
 //! Tests that the library converts to YAML and JSON without loss.
 
-use scenarios::__private::{Notation, ValidScenario, convert};
+use scenarios::format::validated::ValidScenario;
+use squall::conversion::{Notation, convert};
 
 use super::sample;
 
@@ -12,7 +13,7 @@ fn converted(text: &str, notation: Notation) -> String {
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn every_library_scenario_is_the_same_in_each_notation() {
     for name in sample::names() {
-        let original = scenarios::__private::load(name, &[]).expect(name);
+        let original = scenarios::resolve::load(name, &[]).expect(name);
         for notation in [Notation::Yaml, Notation::Json] {
             let text = converted(&original.text, notation);
             let loaded =

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use scenarios::__private::library;
+use scenarios::format::library;
 
 /// The number of events up to which a run is short. A run with five times as many is long.
 const EVENTS_MAX: u64 = if cfg!(debug_assertions) { 10_000 } else { u64::MAX };

@@ -7,8 +7,14 @@
 use std::ops::RangeInclusive;
 use std::sync::atomic::AtomicBool;
 
-use scenarios::__private::{CheckSpec, Expect, SeedSummary, ValidScenario, explore, library, load, run};
-use scenarios::{Campaign, Exploration, RunOptions, Seeds};
+use scenarios::campaigns::Campaign;
+use scenarios::campaigns::seeds::Seeds;
+use scenarios::explore::{Exploration, SeedSummary, explore};
+use scenarios::format::library;
+use scenarios::format::schema::{CheckSpec, Expect};
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
+use scenarios::runner::{RunOptions, run};
 
 use super::sample;
 

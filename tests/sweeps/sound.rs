@@ -2,7 +2,7 @@
 
 use devtools::sound::{judge, world};
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
-use scenarios::__private::catalog;
+use scenarios::catalog;
 
 #[test]
 fn sound_worlds_are_safe_live_and_within_their_limits() {

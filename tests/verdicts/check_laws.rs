@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 
 use checks::verdict::Verdict;
 use rayon::iter::{IntoParallelRefIterator, ParallelIterator};
-use scenarios::__private::{Caveat, Outcome, attempt, load};
+use scenarios::resolve::load;
+use scenarios::runner::caveats::Caveat;
+use scenarios::runner::{Outcome, attempt};
 
 use super::document;
 

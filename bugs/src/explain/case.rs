@@ -1,6 +1,9 @@
 //! All that is known about a failure before any trial. The detectors and the wording read it.
 
-use sim_core::__private::{Change, DropReason, Fault, ProcessEvent, Record};
+use sim_core::env::network::DropReason;
+use sim_core::faults::Fault;
+use sim_core::faults::intervention::Change;
+use sim_core::records::{ProcessEvent, Record};
 use sim_core::{Crash, Time};
 
 use super::index::{Event, Index, Line, is_crash};

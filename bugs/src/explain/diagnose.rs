@@ -9,19 +9,22 @@ use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::sync::atomic::AtomicBool;
 
-use sim_core::__private::{AnyNode, Change, Entity, SimEvent, TraceLine};
+use scenarios::format::schema::Scenario;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::caveats::FaultNames;
+use scenarios::runner::driver::{drive_until_panic, named_trace};
+use scenarios::runner::failure_predicate::FailureOracle;
+use scenarios::runner::parallel::par_filter;
+use scenarios::runner::replay::lines;
+use scenarios::runner::verdicts::CheckResult;
+use scenarios::runner::{Outcome, attempt};
+use sim_core::engine::nodes::any_node::AnyNode;
+use sim_core::engine::observer::SimEvent;
+use sim_core::faults::intervention::{Change, Entity};
+use sim_core::observers::trace::TraceLine;
 use sim_core::{Fingerprint, Observer, SimDuration, Time, Violation};
 
-use crate::explain::explanation::{Budget, Explanation, Failure, TrialResult, remove_line, story};
-use crate::format::schema::Scenario;
-use crate::format::validated::ValidScenario;
-use crate::runner::caveats::FaultNames;
-use crate::runner::driver::{drive_until_panic, named_trace};
-use crate::runner::failure_predicate::FailureOracle;
-use crate::runner::parallel::par_filter;
-use crate::runner::replay::lines;
-use crate::runner::verdicts::CheckResult;
-use crate::runner::{Outcome, attempt};
+use crate::explain::{Budget, Explanation, Failure, TrialResult, remove_line, story};
 
 /// Number of reseeded continuations to run from one instant.
 pub const FUTURES: u64 = 24;
@@ -32,7 +35,6 @@ const BISECTION_STEPS: u32 = 12;
 /// Maximum number of entities to test by reseeding.
 const ENTITIES_MAX: usize = 60;
 /// If at least this fraction of seeds fails, the failure is treated as independent of random draws.
-#[doc(hidden)]
 pub const CERTAIN_FAILURE_RATE: f64 = 0.9;
 
 /// The result of diagnosing a failing run.
@@ -93,7 +95,6 @@ pub struct NearestPass {
 
 impl NearestPass {
     /// Returns whether the runs first differ in the value of a timer, which says nothing about the cause.
-    #[doc(hidden)]
     #[must_use]
     pub fn differs_in_timer(&self) -> bool {
         self.parting.as_ref().is_some_and(|(fails, passes)| {
@@ -346,12 +347,7 @@ fn lines_without(kind: &str, loaded: &ValidScenario, seed: u64, until: Time) -> 
 struct InjectedKinds(Vec<String>);
 
 impl Observer<AnyNode> for InjectedKinds {
-    fn on_engine_event(
-        &mut self,
-        _: Time,
-        _: Fingerprint,
-        event: &SimEvent<'_, AnyNode>,
-    ) -> ControlFlow<Violation> {
+    fn before(&mut self, _: Time, _: Fingerprint, event: &SimEvent<'_, AnyNode>) -> ControlFlow<Violation> {
         if let SimEvent::Injected(injection) = event {
             self.0.push(injection.fault.to_string());
         }

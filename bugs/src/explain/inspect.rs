@@ -1,17 +1,18 @@
 //! Shows the protocol state of every node at one instant of a run, as text or JSON.
 //!
-//! Each model defines how its nodes are shown ([`models::Model::inspect`]).
+//! Each model defines how its nodes are shown ([`models::interface::Model::inspect`]).
 
 use std::fmt;
 
-use models::{ObservedAt, StateView};
+use models::interface::{ObservedAt, StateView};
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::convergence_sampler::ReplicaSampler;
+use scenarios::runner::driver::{drive_to, names};
 use serde_json::{Value, json};
-use sim_core::__private::{Injection, ProcessEvent, StateSnapshot, trimmed};
+use sim_core::observers::recording::StateSnapshot;
+use sim_core::records::{Injection, ProcessEvent};
+use sim_core::types::number::trimmed;
 use sim_core::{Peer, Time};
-
-use crate::format::validated::ValidScenario;
-use crate::runner::convergence_sampler::ReplicaSampler;
-use crate::runner::driver::{drive_to, names};
 
 /// The state of all nodes at one instant of a run.
 #[derive(Clone, Debug)]
@@ -138,7 +139,7 @@ impl Inspection {
             "schema": 1,
             "scenario": self.scenario,
             "seed": self.seed,
-            "version": crate::format::build_id::VERSION,
+            "version": scenarios::format::build_id::VERSION,
             "at_ns": self.at.0,
             "events": self.events,
             "faults": faults.collect::<Value>(),

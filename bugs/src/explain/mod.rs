@@ -8,25 +8,29 @@
 mod candidate;
 mod case;
 mod detectors;
+pub mod diagnose;
 mod findings;
 mod index;
+pub mod inspect;
 mod plans;
 mod player;
-mod story;
+#[cfg(feature = "programs")]
+pub mod server_report;
+pub mod story;
 mod subject;
 mod trail;
 mod trials;
 mod wording;
 
-use checks::__private::findings::Kind;
+use checks::findings::Kind;
+use scenarios::format::schema::Scenario;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::Outcome;
+use scenarios::runner::verdicts::CheckResult;
 use serde::Serialize;
-use sim_core::__private::TraceLine;
 use sim_core::Time;
+use sim_core::observers::trace::TraceLine;
 
-use crate::format::schema::Scenario;
-use crate::format::validated::ValidScenario;
-use crate::runner::Outcome;
-use crate::runner::verdicts::CheckResult;
 use case::Case;
 use index::Index;
 pub use player::story_for_player;

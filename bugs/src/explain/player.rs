@@ -1,12 +1,12 @@
 //! The story of a violation as the player reads it.
 
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::Outcome;
+use scenarios::runner::determinism::is_repeatable;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::explain::explanation::{Budget, Statement, narrate};
-use crate::format::validated::ValidScenario;
-use crate::runner::Outcome;
-use crate::runner::determinism::is_repeatable;
+use crate::explain::{Budget, Statement, narrate};
 
 /// The story of the first failed check, as `squall diagnose` tells it.
 #[derive(Serialize)]

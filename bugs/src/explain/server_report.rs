@@ -5,17 +5,17 @@ use std::path::Path;
 use std::sync::Arc;
 use std::{fs, io};
 
-use checks::__private::findings;
+use checks::findings;
 use checks::verdict::Verdict;
-use servers::Servers;
-use sim_core::__private::{ProgressHandle, TraceLine};
+use scenarios::format::schema::ModelSpec;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::driver::named_trace;
+use scenarios::runner::recording::{WholeRecording, run_for_player};
+use scenarios::runner::{Outcome, PartialRun};
+use servers::config::Servers;
+use sim_core::engine::limits::ProgressHandle;
+use sim_core::observers::trace::TraceLine;
 use sim_core::{Fingerprint, Time};
-
-use crate::format::schema::ModelSpec;
-use crate::format::validated::ValidScenario;
-use crate::runner::driver::named_trace;
-use crate::runner::recording::{WholeRecording, run_for_player};
-use crate::runner::{Outcome, PartialRun};
 
 /// The first words of a report's `README.txt`.
 const SERVER_REPORT_TITLE: &str = "A run of real servers under Squall";
@@ -72,7 +72,7 @@ impl ServerEvidence {
         folder: &Path,
     ) -> io::Result<()> {
         let record = &outcome.record;
-        for node in record.nodes.iter().filter(|_| programs::__private::secrets::shows_logs()) {
+        for node in record.nodes.iter().filter(|_| programs::secrets::shows_logs()) {
             fs::create_dir_all(folder.join(&node.name))?;
             fs::write(
                 folder.join(&node.name).join("log"),
@@ -80,7 +80,7 @@ impl ServerEvidence {
             )?;
         }
         let mut lines = vec![
-            format!("{SERVER_REPORT_TITLE} {}", crate::build()),
+            format!("{SERVER_REPORT_TITLE} {}", scenarios::format::build_id::build()),
             format!("  {}, seed {}, fingerprint {}", loaded.name, record.seed, record.fingerprint),
             METHOD.into(),
         ];

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use checks::__private::findings::Kind;
-use sim_core::__private::TraceLine;
+use checks::findings::Kind;
 use sim_core::Time;
+use sim_core::observers::trace::TraceLine;
 
 use super::candidate::{Candidate, Rank};
 use super::case::Case;

@@ -2,18 +2,20 @@
 
 use std::collections::BTreeSet;
 
-use checks::__private::InFlight;
-use checks::__private::metric::{self, Kind, Unit};
+use checks::metric;
+use checks::metric::availability::in_flight::InFlight;
+use checks::metric::declaration::{Kind, Unit};
 use checks::verdict::{Verdict, Witness};
-use models::__private::external;
-use sim_core::__private::{FxIndexMap, FxIndexSet, Record, Roles};
+use models::interface::external;
+use scenarios::format::schema::{CheckSpec, Scenario};
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::involved::involved;
+use scenarios::runner::verdicts::{CheckResult, phases};
+use scenarios::runner::{Outcome, panics};
+use sim_core::collections::{FxIndexMap, FxIndexSet};
+use sim_core::records::Record;
+use sim_core::records::terminology::Roles;
 use sim_core::{Call, Entry, Key, Measure, MicroOp, Peer, SimDuration, Time, Value};
-
-use crate::format::schema::{CheckSpec, Scenario};
-use crate::format::validated::ValidScenario;
-use crate::runner::involved::involved;
-use crate::runner::verdicts::{CheckResult, phases};
-use crate::runner::{Outcome, panics};
 
 /// The measures by which a model tells the checkers that a consumer has finished the work for a value.
 pub const DONE: [&str; 2] = ["handled", "task_done"];

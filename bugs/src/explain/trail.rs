@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use checks::__private::call_value;
-use sim_core::__private::request_id;
+use checks::consistency::workloads::effects::call_value;
+use sim_core::records::audit::request_id;
 use sim_core::{Entry, Value};
 
 use super::index::{Event, Index, Line, Party, Service, first_to_each};

@@ -6,10 +6,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sim_core::__private::{FxIndexMap, Record};
+use scenarios::campaigns::coverage::{Coverage, Feature};
+use sim_core::collections::FxIndexMap;
+use sim_core::records::Record;
 use sim_core::{Rng, SimDuration};
 
-use super::coverage::{Coverage, Feature};
 use super::draws::Weighted;
 use super::states::Moment;
 use super::trial::Trial;

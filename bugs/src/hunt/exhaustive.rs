@@ -7,18 +7,21 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use sim_core::__private::{Change, Fault, PlannedFault, Recording, Trigger, content_hash};
+use scenarios::format::schema::{CheckSpec, Scenario};
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::Outcome;
+use scenarios::runner::parallel::par_map;
+use scenarios::runner::recording::record;
+use sim_core::env::fingerprint::content_hash;
+use sim_core::faults::intervention::Change;
+use sim_core::faults::{Fault, PlannedFault, Trigger};
+use sim_core::observers::recording::Recording;
 use sim_core::{SimDuration, Target, Time};
 
 use super::permissions::{POWER_LOSS, Permissions};
 use super::system::faults_from;
 use super::trial::{Trial, without_bulk};
 use super::{Hunt, HuntOptions, with_checks};
-use crate::format::schema::{CheckSpec, Scenario};
-use crate::format::validated::ValidScenario;
-use crate::runner::Outcome;
-use crate::runner::parallel::par_map;
-use crate::runner::recording::record;
 
 /// Maximum number of runs held in memory at once.
 const BATCH_SIZE: usize = 256;
@@ -60,7 +63,6 @@ pub fn search(
 }
 
 /// Like [`search`], with the options `seed` and `lists_runs`.
-#[doc(hidden)]
 pub fn search_with(
     loaded: &ValidScenario,
     options: HuntOptions,
@@ -299,7 +301,7 @@ mod tests {
 
     #[test]
     fn two_messages_of_one_instant_may_both_be_lost() {
-        let loaded = crate::resolve::load("raft/two-operations", &[]).expect("a scenario");
+        let loaded = scenarios::resolve::load("raft/two-operations", &[]).expect("a scenario");
         let trial = Trial::new(loaded.scenario, 1);
         let outcome = trial.run().expect("a run");
         let (run, _) = recorded(trial).expect("a recording");

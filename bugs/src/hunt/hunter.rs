@@ -3,8 +3,14 @@
 use std::collections::BTreeSet;
 
 use checks::verdict::Verdict;
-use models::__private::external;
-use sim_core::__private::content_hash;
+use models::interface::external;
+use scenarios::format::limits;
+use scenarios::format::schema::{CheckSpec, Scenario, Stop};
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::knobs::Knobs;
+use scenarios::runner::verdicts::program::ignorable;
+use scenarios::runner::{Outcome, attempt_outlined, panics};
+use sim_core::env::fingerprint::content_hash;
 use sim_core::{Peer, SimDuration};
 
 use super::corpus::Corpus;
@@ -20,12 +26,6 @@ use super::system::System;
 use super::trial::Trial;
 use super::tried::Tried;
 use super::{Hunt, HuntOptions, ROUND, Strategy, patience, with_checks};
-use crate::format::limits;
-use crate::format::schema::{CheckSpec, Scenario, Stop};
-use crate::format::validated::ValidScenario;
-use crate::runner::knobs::Knobs;
-use crate::runner::verdicts::program::ignorable;
-use crate::runner::{Outcome, attempt_outlined, panics};
 
 /// Number of added faults and changes from which a run is not continued.
 const ADDED_MAX: usize = 12;
@@ -237,13 +237,13 @@ mod tests {
     use sim_core::{Rng, SimDuration};
 
     use super::{HuntOptions, Hunter, Trial};
-    use crate::search::hunt::is_hunted;
+    use crate::hunt::is_hunted;
 
     /// Moving the end of the run, adding faults and reseeding must all leave the run as it was up to the moment.
     #[test]
     fn a_continued_run_reaches_the_state_that_it_continues_from() {
-        let loaded =
-            crate::resolve::load("raft/healthy", &["clients[0].load.rate=5/s".into()]).expect("a scenario");
+        let loaded = scenarios::resolve::load("raft/healthy", &["clients[0].load.rate=5/s".into()])
+            .expect("a scenario");
         let options = HuntOptions { by: None, seed: 1, keeps_settings: false, lists_runs: false };
         let mut hunter = Hunter::new(&loaded, options, is_hunted).expect("a hunt");
         let tasks = hunter.begin_round();

@@ -1,16 +1,15 @@
 //! The summary of one run of a hunt, for the table of runs. It is small, because a hunt may list millions.
 
 use checks::verdict::Verdict;
+use scenarios::runner::{CheckResult, Outcome};
 use serde::{Deserialize, Serialize};
 use sim_core::{Fingerprint, Time};
 
 use super::strategy::Strategy;
 use super::trial::Trial;
-use crate::runner::{CheckResult, Outcome};
 
 /// One run of a hunt.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ListedRun {
     /// One-based number of the run, as in [`super::Bug::first`].
     pub number: u64,

@@ -3,16 +3,18 @@
 //! Most bugs need few operations, and some need many. So the size of a run is random, and each doubling of the size
 //! gets the same share of CPU time, up to the scenario's own size.
 
-use sim_core::__private::{ClientConfig, PlannedFault, Record, Trigger};
+use scenarios::format::schema::{CheckSpec, Scenario};
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::attempt_outlined;
+use sim_core::clients::ClientConfig;
+use sim_core::faults::{PlannedFault, Trigger};
+use sim_core::records::Record;
 use sim_core::{Distribution, Load, Rate, Rng, Routing, SimDuration};
 
 use super::draws::{log_uniform, rounded};
 use super::settings::Fixed;
 use super::states::{Event, Watcher};
 use super::system::System;
-use crate::format::schema::{CheckSpec, Scenario};
-use crate::format::validated::ValidScenario;
-use crate::runner::attempt_outlined;
 
 /// Number of events in the smallest runs.
 pub(super) const EVENTS_MIN: f64 = 1000.0;

@@ -1,12 +1,11 @@
 //! Advice for a hunt that cannot judge its runs: the checks that would decide.
 
 use checks::verdict::Verdict;
+use scenarios::format::schema::{CheckSpec, Expect, Scenario};
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::failure_predicate::validation_error;
+use scenarios::runner::{CheckResult, attempt};
 use sim_core::SimDuration;
-
-use crate::format::schema::{CheckSpec, Expect, Scenario};
-use crate::format::validated::ValidScenario;
-use crate::runner::failure_predicate::validation_error;
-use crate::runner::{CheckResult, attempt};
 
 /// Runs the scenario with every usual check of a hunt, and says which of them to add.
 pub(super) fn advice(scenario: &Scenario, seed: u64) -> String {

@@ -6,9 +6,8 @@
 //! `corpus`. [`exhaustive`] instead enumerates all runs close to a base run.
 
 mod corpus;
-pub(crate) mod coverage;
-mod draws;
-pub(crate) mod exhaustive;
+pub(crate) mod draws;
+pub mod exhaustive;
 mod faults;
 mod hunter;
 mod listed_run;
@@ -19,7 +18,7 @@ mod permissions;
 mod planner;
 mod recording;
 mod settings;
-pub(crate) mod shard;
+pub mod shard;
 mod states;
 pub(crate) mod strategy;
 mod survey;
@@ -32,17 +31,16 @@ mod variation;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use scenarios::campaigns::caveat_tally::CaveatTally;
+use scenarios::campaigns::coverage::Coverage;
+use scenarios::campaigns::property_tally::PropertyTally;
+use scenarios::format::capsule::Capsule;
+use scenarios::format::schema::{CheckSpec, Expect, Scenario};
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::panics;
+use scenarios::runner::parallel::par_map;
 use serde::{Deserialize, Serialize};
 
-use crate::campaigns::caveat_tally::CaveatTally;
-use crate::campaigns::property_tally::PropertyTally;
-use crate::format::capsule::Capsule;
-use crate::format::schema::{CheckSpec, Expect, Scenario};
-use crate::format::validated::ValidScenario;
-use crate::runner::panics;
-use crate::runner::parallel::par_map;
-use coverage::Coverage;
-pub use coverage::mark_coverage;
 pub use faults::stretch::STRETCH_MAX;
 use hunter::{Finished, Hunter};
 pub use listed_run::ListedRun;
@@ -96,7 +94,6 @@ pub struct Hunt {
     #[serde(default)]
     pub unjudged: BTreeMap<Cause, Unjudged>,
     /// Every run, in order, if [`HuntOptions::lists_runs`] was set.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub listed: Option<Vec<ListedRun>>,
     /// The caveats of the runs, without those of the faults that the hunt added.
@@ -129,7 +126,6 @@ pub struct Hunt {
 /// The reason why a run has no verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum Cause {
     /// The hunt's changes made the scenario invalid.
     Invalid,
@@ -141,7 +137,6 @@ pub enum Cause {
 
 /// A group of runs that have no verdict for the same reason.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Unjudged {
     /// Number of runs in the group.
     pub runs: u64,
@@ -152,7 +147,6 @@ pub struct Unjudged {
 }
 
 /// How to hunt.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 pub struct HuntOptions {
     /// The only strategy to use, or `None` for a mix of all.
@@ -196,7 +190,6 @@ pub fn hunt(
 }
 
 /// Like [`hunt`], with all options.
-#[doc(hidden)]
 pub fn hunt_with(
     loaded: &ValidScenario,
     options: HuntOptions,
@@ -276,7 +269,7 @@ pub fn is_hunted(check: &CheckSpec) -> bool {
 pub fn judges(loaded: &ValidScenario, check: &str) -> bool {
     let is_safety = |spec: &CheckSpec| spec.name() == check && spec.holds_under_any_faults();
     let is_of_program =
-        check == models::__private::external::CHECK && loaded.scenario.model.external().is_some();
+        check == models::interface::external::CHECK && loaded.scenario.model.external().is_some();
     check == panics::CHECK || is_of_program || loaded.scenario.checks.iter().any(is_safety)
 }
 
@@ -301,7 +294,6 @@ impl Hunt {
     }
 
     /// Returns the options with which the hunt ran.
-    #[doc(hidden)]
     #[must_use]
     pub fn options(&self) -> HuntOptions {
         HuntOptions {

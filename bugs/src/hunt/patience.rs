@@ -3,16 +3,16 @@
 
 use std::collections::BTreeSet;
 
-use checks::__private::is_lateness;
+use checks::consistency::anomalies::is_lateness;
 use checks::verdict::Verdict;
-use sim_core::__private::ClientConfig;
+use scenarios::format::schema::{CheckSpec, Scenario};
+use scenarios::runner::caveats::Caveat;
+use scenarios::runner::verdicts::program;
+use scenarios::runner::{CheckResult, Outcome};
+use sim_core::clients::ClientConfig;
 use sim_core::{SimDuration, Time, Value};
 
 use super::trial::{Trial, without_bulk};
-use crate::format::schema::{CheckSpec, Scenario};
-use crate::runner::caveats::Caveat;
-use crate::runner::verdicts::program;
-use crate::runner::{CheckResult, Outcome};
 
 /// The time that a system without load gets to finish its late work. It outlasts the default timeouts of the products.
 const IDLE_WAIT: SimDuration = SimDuration::secs(600);

@@ -4,11 +4,12 @@
 //! kill or a power loss only if its scenario says so. A model must survive both. Torn writes, failed syncs and full disks are
 //! permitted where the scenario has them.
 
-use sim_core::__private::{Fault, PlannedFault, Record, Trigger, TriggerCondition};
+use scenarios::format::schema::Scenario;
+use sim_core::faults::{Fault, PlannedFault, Trigger, TriggerCondition};
+use sim_core::records::Record;
 use sim_core::{Crash, Distribution, Peer, SimDuration, Target};
 
 use super::system::System;
-use crate::format::schema::Scenario;
 
 /// Number of times that one trigger restarts a server, and the mean time between two. A program starts faster.
 pub(super) const RESTARTS_MAX: u32 = 3;

@@ -1,6 +1,9 @@
 //! Generates each run of a hunt from what the earlier rounds have shown.
 
-use sim_core::__private::{Change, Entity, PlannedFault, Trigger};
+use scenarios::format::schema::Scenario;
+use scenarios::runner::knobs::Knobs;
+use sim_core::faults::intervention::{Change, Entity};
+use sim_core::faults::{PlannedFault, Trigger};
 use sim_core::{Rng, SimDuration, Target};
 
 use super::corpus::{Corpus, Entry};
@@ -19,8 +22,6 @@ use super::trial::Trial;
 use super::tried::Tried;
 use super::variation::{add_readers, roam, turn_knobs, vary_clients, vary_environment, vary_task_delays};
 use super::{ROUND, Strategy};
-use crate::format::schema::Scenario;
-use crate::runner::knobs::Knobs;
 
 /// A run that is yet to be generated.
 pub(super) struct Task {

@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 
 use checks::verdict::Verdict;
+use scenarios::format::limits;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::caveats::Caveat;
+use scenarios::runner::verdicts::program::{IGNORED, ignorable, unfinished};
+use scenarios::runner::{CheckResult, Outcome};
 
 use super::trial::Trial;
 use super::{Bug, Cause, Hunt, ListedRun, Unjudged, patience, settings};
-use crate::format::limits;
-use crate::format::validated::ValidScenario;
-use crate::runner::caveats::Caveat;
-use crate::runner::verdicts::program::{IGNORED, ignorable, unfinished};
-use crate::runner::{CheckResult, Outcome};
 
 impl Hunt {
     /// Records a run: its changed settings, and either its failures or the reason that it has no verdict.

@@ -1,17 +1,17 @@
 //! The settings that a hunt must keep, and those in which one of its runs differs from the original scenario.
 
+use scenarios::format::schema::Scenario;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::knobs::{Knobs, interned, is_set};
+use scenarios::syntax::standard_text;
 use serde::Serialize;
-use sim_core::__private::{PlannedFault, Trigger};
+use sim_core::faults::{PlannedFault, Trigger};
 use sim_core::{Describe, Distribution, SimDuration};
 
 use super::faults::stretch::STRETCH_MAX;
 use super::load::is_timed;
 use super::system::System;
 use super::tried::is_routine;
-use crate::format::schema::Scenario;
-use crate::format::validated::ValidScenario;
-use crate::runner::knobs::{Knobs, interned, is_set};
-use crate::syntax::standard_text;
 
 pub(super) const NODES: &str = "cluster.nodes";
 pub(super) const LATENCY: &str = "network.link.latency";
@@ -24,7 +24,6 @@ const CHANGES: &str = "changes";
 
 /// A setting that a hunt changed for one run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Changed {
     /// Path of the setting, as `--set` takes it: `cluster.nodes`, `faults`.
     pub setting: &'static str,

@@ -5,8 +5,9 @@
 
 use std::ops::Range;
 
+use scenarios::campaigns::seeds::SeedShard;
+
 use super::{Bug, Hunt, ListedRun, ROUND, Unjudged};
-use crate::campaigns::seeds::SeedShard;
 
 /// File name of the hunt log in an output directory.
 pub const HUNTS: &str = "hunts.jsonl";
@@ -77,10 +78,9 @@ impl Hunt {
 
 /// Serde adapter that stores a capsule as the text of its file.
 pub(super) mod as_text {
+    use scenarios::format::capsule::Capsule;
     use serde::de::Error;
     use serde::{Deserialize, Deserializer, Serializer};
-
-    use crate::format::capsule::Capsule;
 
     pub fn serialize<S: Serializer>(capsule: &Capsule, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.serialize_str(&capsule.to_text())
@@ -96,9 +96,10 @@ pub(super) mod as_text {
 mod tests {
     use std::sync::atomic::AtomicBool;
 
+    use scenarios::campaigns::seeds::SeedShard;
+
     use super::{Hunt, ROUND, seeds_of};
-    use crate::campaigns::seeds::SeedShard;
-    use crate::search::hunt::hunt;
+    use crate::hunt::hunt;
 
     #[test]
     fn parts_have_seeds_of_their_own() {
@@ -111,7 +112,7 @@ mod tests {
     #[test]
     fn the_whole_has_every_failure_once() {
         let loaded =
-            crate::resolve::load("quorum/r1w1-stale", &["run.duration=2s".into()]).expect("a scenario");
+            scenarios::resolve::load("quorum/r1w1-stale", &["run.duration=2s".into()]).expect("a scenario");
         let round = |seed| {
             let found =
                 hunt(&loaded, None, seed, &AtomicBool::new(false), &mut |found: &Hunt| found.runs < ROUND);

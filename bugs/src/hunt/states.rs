@@ -15,17 +15,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use sim_core::__private::{
-    EffectOutline, EventOutline, FxIndexMap, InputOutline, MachineEvent, Outliner, ProcessEvent, StepOutline,
-    TaskEvent, TaskName, content_hash,
-};
+use scenarios::campaigns::coverage::Feature;
+use scenarios::format::schema::Scenario;
+use sim_core::collections::FxIndexMap;
+use sim_core::engine::observer::outline::{EffectOutline, EventOutline, InputOutline, Outliner, StepOutline};
+use sim_core::env::fingerprint::content_hash;
+use sim_core::nodes::machine::MachineEvent;
+use sim_core::nodes::tasks::{TaskEvent, TaskName};
+use sim_core::records::ProcessEvent;
 use sim_core::{Peer, SimDuration, Time};
 
-use super::coverage::Feature;
 use super::survey::Survey;
 use super::system::{System, faults_from};
 use super::templates::{is_continuation, template};
-use crate::format::schema::Scenario;
 
 /// Larger clusters have no features that compare nodes, because a comparison takes time linear in the node count.
 const NODES_MAX: usize = 15;

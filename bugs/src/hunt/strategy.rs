@@ -38,7 +38,6 @@ impl Strategy {
 
     /// Returns the strategy's command-line name and description.
     #[must_use]
-    #[doc(hidden)]
     pub const fn name_and_help(self) -> (&'static str, &'static str) {
         match self {
             Strategy::Seeds => ("seeds", "the scenario as it is, with another seed"),

@@ -3,14 +3,16 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use sim_core::__private::{
-    EffectOutline, EventOutline, FxIndexMap, InputOutline, MessageOutline, Outliner, Record, StepOutline,
+use scenarios::format::schema::Scenario;
+use sim_core::collections::FxIndexMap;
+use sim_core::engine::observer::outline::{
+    EffectOutline, EventOutline, InputOutline, MessageOutline, Outliner, StepOutline,
 };
+use sim_core::records::Record;
 use sim_core::{Peer, Rng, SimDuration, Time};
 
 use super::draws::one_of;
 use super::system::{System, faults_from};
-use crate::format::schema::Scenario;
 
 /// Maximum number of activities, and of the occurrences that each keeps.
 const ACTIVITIES_MAX: usize = 2048;

@@ -1,8 +1,7 @@
 //! The kinds of system that a hunt tells apart, by what their models declare.
 
+use scenarios::format::schema::Scenario;
 use sim_core::{Distribution, SimDuration};
-
-use crate::format::schema::Scenario;
 
 /// Packets that only open, acknowledge or close a connection.
 const BARE_PACKETS: [&str; 6] = ["syn", "syn-ack", "ack", "fin", "reset", "unreachable"];

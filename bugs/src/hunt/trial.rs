@@ -2,21 +2,22 @@
 
 use std::collections::BTreeSet;
 
-use sim_core::__private::{Change, PlannedFault};
+use scenarios::campaigns::coverage::Feature;
+use scenarios::explore::hidden::ignoring;
+use scenarios::format::capsule::Capsule;
+use scenarios::format::schema::{Expect, Scenario};
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::deadlines::count_from_last_fault;
+use scenarios::runner::failure_predicate::{failure_title, validation_error};
+use scenarios::runner::runtime::warmed;
+use scenarios::runner::{CheckResult, Outcome, interrupt, panics};
+use sim_core::faults::PlannedFault;
+use sim_core::faults::intervention::Change;
 use sim_core::{Ratio, SimDuration};
 
-use super::coverage::Feature;
 use super::states::Watcher;
 use super::strategy::Strategy;
 use super::survey::Survey;
-use crate::format::capsule::Capsule;
-use crate::format::schema::{Expect, Scenario};
-use crate::format::validated::ValidScenario;
-use crate::runner::deadlines::count_from_last_fault;
-use crate::runner::failure_predicate::{failure_title, validation_error};
-use crate::runner::runtime::warmed;
-use crate::runner::{CheckResult, Outcome, interrupt, panics};
-use crate::search::hidden::ignoring;
 
 /// A scenario and seed to run.
 #[derive(Clone, Debug)]

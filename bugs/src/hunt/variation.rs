@@ -3,14 +3,14 @@
 //!
 //! Each run changes a random subset of them (swarm testing), so some runs stay close to the scenario.
 
-use sim_core::__private::OperationKind;
+use scenarios::format::schema::{CheckSpec, Scenario};
+use scenarios::runner::knobs::Knobs;
+use sim_core::clients::workload::OperationKind;
 use sim_core::{Distribution, Rng, Routing, SimDuration};
 
 use super::draws::{duration, rounded};
 use super::load::{has_deadline, is_timed, minds_load};
 use super::settings::{Fixed, LATENCY, MAX_DELAY, NODES, SYNC};
-use crate::format::schema::{CheckSpec, Scenario};
-use crate::runner::knobs::Knobs;
 
 /// Maximum number of added readers.
 const READERS_MAX: u32 = 4;

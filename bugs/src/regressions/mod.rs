@@ -14,17 +14,17 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use checks::verdict::Verdict;
+use scenarios::format::build_id::program;
+use scenarios::format::capsule::Capsule;
+use scenarios::format::error::ScenarioError;
+use scenarios::format::library;
+use scenarios::format::schema::{ModelSpec, Scenario};
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::knobs::Knobs;
+use scenarios::runner::{CheckResult, Outcome, attempt, panics};
 
-use crate::format::build_id::program;
-use crate::format::capsule::Capsule;
-use crate::format::error::ScenarioError;
-use crate::format::library;
-use crate::format::schema::{ModelSpec, Scenario};
-use crate::format::validated::ValidScenario;
-use crate::runner::knobs::Knobs;
-use crate::runner::{CheckResult, Outcome, attempt, panics};
-use crate::search::hunt::judges;
-pub use nearby::Recheck;
+use crate::hunt::judges;
+pub use nearby::{Recheck, confirm_pass, failing_nearby, failure_of, recheck};
 
 /// File extension of regression files.
 const EXTENSION: &str = "capsules";
@@ -75,9 +75,7 @@ pub struct ReplayResult {
 }
 
 /// The result of [`Regressions::review`].
-#[doc(hidden)]
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Review {
     /// Runs that fail: saved runs, and runs near saved runs that pass.
     pub failing: Vec<Failing>,
@@ -192,7 +190,7 @@ impl Regressions {
         let mut repeated = ReplayResult::default();
         for (index, saved) in self.runs.iter().enumerate() {
             let (name, capsule) = (self.name(index), saved.capsule.clone());
-            match capsule.judge(&capsule.loaded, attempt(&capsule.loaded, capsule.seed)) {
+            match nearby::judge(&capsule, &capsule.loaded, attempt(&capsule.loaded, capsule.seed)) {
                 Err(failure) => repeated.failing.push(Failing { name, failure, capsule }),
                 Ok(unapplied) if !unapplied.is_empty() => repeated.stale.push((name, unapplied)),
                 Ok(_) => {}
@@ -204,14 +202,12 @@ impl Regressions {
     /// Replays all saved runs, and searches near those that pass with another fingerprint. Saves a failing run that the
     /// search finds, so that commands can name it, unless a saved run has the same failure. Also returns the error if the
     /// file cannot be written.
-    #[doc(hidden)]
     pub fn review(&mut self) -> (Review, io::Result<()>) {
         self.review_until(&AtomicBool::new(false), &|| false)
     }
 
     /// Like [`Regressions::review`], but ends once `stop` is set. Once `is_late` returns true, still replays each saved
     /// run, but searches no more.
-    #[doc(hidden)]
     pub fn review_until(
         &mut self,
         stop: &AtomicBool,
@@ -222,7 +218,7 @@ impl Regressions {
         let (mut review, mut found, mut written) = (Review::default(), Vec::new(), Ok(()));
         for (index, saved) in self.runs.iter().enumerate() {
             let name = self.name(index);
-            let state = if is_stopped() { None } else { saved.capsule.recheck_until(&is_over) };
+            let state = if is_stopped() { None } else { nearby::recheck_until(&saved.capsule, &is_over) };
             let Some(state) = state else {
                 review.undecided.push(name);
                 continue;
@@ -335,9 +331,10 @@ fn file_header(path: &Path) -> String {
 
 #[cfg(test)]
 mod tests {
+    use scenarios::format::capsule::Capsule;
+    use scenarios::resolve::load;
+
     use super::Regressions;
-    use crate::format::capsule::Capsule;
-    use crate::resolve::load;
 
     /// A scenario with one server that replies before syncing its disk and then loses power.
     const FORGETFUL: &str = r#"(
@@ -373,7 +370,7 @@ mod tests {
             check: Some("linearizable".into()),
             build: None,
         };
-        let fails = |seed: &u64| capsule(*seed).failure().is_some();
+        let fails = |seed: &u64| failure_of(&capsule(*seed)).is_some();
         let seeds: Vec<u64> = (1..50).filter(fails).take(2).collect();
         let names: Vec<String> =
             seeds.iter().map(|seed| saved.add(capsule(*seed)).expect("written")).collect();

@@ -6,19 +6,19 @@
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use checks::verdict::Verdict;
-use models::__private::external;
+use models::interface::external;
+use scenarios::format::capsule::Capsule;
+use scenarios::format::limits;
+use scenarios::format::schema::{Expect, Scenario};
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::deadlines::count_from_last_fault;
+use scenarios::runner::failure_predicate::{failure_title, validation_error};
+use scenarios::runner::parallel::{par_filter, par_find_first};
+use scenarios::runner::{CheckResult, Outcome, attempt, panics};
 
 use super::Failure;
 use super::variants::{reseeded, variant};
-use crate::format::capsule::Capsule;
-use crate::format::limits;
-use crate::format::schema::{Expect, Scenario};
-use crate::format::validated::ValidScenario;
-use crate::runner::deadlines::count_from_last_fault;
-use crate::runner::failure_predicate::{failure_title, validation_error};
-use crate::runner::parallel::{par_filter, par_find_first};
-use crate::runner::{CheckResult, Outcome, attempt, panics};
-use crate::search::hunt::judges;
+use crate::hunt::judges;
 
 /// Minimum and maximum number of nearby runs.
 const RUNS: (u64, u64) = (16, 2_000);
@@ -33,9 +33,7 @@ const EVENTS_PER_RUN_MIN: u64 = 10_000;
 const CONCLUSIVE_ONE_IN: u64 = 100;
 
 /// The state of a saved run's bug.
-#[doc(hidden)]
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub enum Recheck {
     /// The saved run fails.
     Fails(Failure),
@@ -50,101 +48,100 @@ pub enum Recheck {
     Passes,
 }
 
-impl Capsule {
-    /// Replays the capsule and returns its failure, if any. If the capsule names a check, only that check or a panic
-    /// counts as a failure.
-    #[must_use]
-    pub fn failure(&self) -> Option<Failure> {
-        self.judge(&self.loaded, attempt(&self.loaded, self.seed)).err()
-    }
+/// Replays the capsule and returns its failure, if any. If the capsule names a check, only that check or a panic
+/// counts as a failure.
+#[must_use]
+pub fn failure_of(capsule: &Capsule) -> Option<Failure> {
+    judge(capsule, &capsule.loaded, attempt(&capsule.loaded, capsule.seed)).err()
+}
 
-    /// Replays the capsule. If the run passes without the capsule's fingerprint, searches the runs near it.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn recheck(&self) -> Recheck {
-        self.recheck_until(&|| false).expect("only a stop leaves it open")
-    }
+/// Replays the capsule. If the run passes without the capsule's fingerprint, searches the runs near it.
+#[must_use]
+pub fn recheck(capsule: &Capsule) -> Recheck {
+    recheck_until(capsule, &|| false).expect("only a stop leaves it open")
+}
 
-    /// Searches the runs near a capsule's, whose own run now passes with `outcome`. Other checks count too, because a
-    /// wrong fix can trade one failure for another. Only conclusive runs count as passes.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn confirm_pass(&self, outcome: &Outcome) -> Recheck {
-        let nearby = Nearby { has_all_checks: true, ..Nearby::of(self, outcome) };
-        match nearby.search(&|| false).expect("only a stop leaves it open") {
-            Ok((capsule, failure)) => Recheck::FailsNearby(Box::new(capsule), failure),
-            Err(0) => {
-                Recheck::Stale(vec!["no nearby run has its faults, its interventions and a verdict".into()])
-            }
-            Err(conclusive) => Recheck::Moved(conclusive),
+/// Searches the runs near a capsule's, whose own run now passes with `outcome`. Other checks count too, because a
+/// wrong fix can trade one failure for another. Only conclusive runs count as passes.
+#[must_use]
+pub fn confirm_pass(capsule: &Capsule, outcome: &Outcome) -> Recheck {
+    let nearby = Nearby { has_all_checks: true, ..Nearby::of(capsule, outcome) };
+    match nearby.search(&|| false).expect("only a stop leaves it open") {
+        Ok((capsule, failure)) => Recheck::FailsNearby(Box::new(capsule), failure),
+        Err(0) => {
+            Recheck::Stale(vec!["no nearby run has its faults, its interventions and a verdict".into()])
         }
+        Err(conclusive) => Recheck::Moved(conclusive),
     }
+}
 
-    /// Like [`Capsule::recheck`], but returns `None` if `is_over` ends the search before it finds a failure.
-    pub(super) fn recheck_until(&self, is_over: &(dyn Fn() -> bool + Sync)) -> Option<Recheck> {
-        let outcome = attempt(&self.loaded, self.seed);
-        let is_same = self.fingerprint == Some(outcome.record.fingerprint);
-        let nearby = Nearby::of(self, &outcome);
-        let doubts = match self.judge(&self.loaded, outcome) {
-            Ok(doubts) => doubts,
-            Err(failure) => return Some(Recheck::Fails(failure)),
-        };
-        if is_same {
-            return Some(if doubts.is_empty() { Recheck::Passes } else { Recheck::Stale(doubts) });
-        }
-        Some(match nearby.search(is_over)? {
-            Ok((capsule, failure)) => Recheck::FailsNearby(Box::new(capsule), failure),
-            Err(conclusive) if !doubts.is_empty() && conclusive * CONCLUSIVE_ONE_IN < nearby.runs => {
-                Recheck::Stale(doubts)
-            }
-            Err(_) if self.fingerprint.is_some() => Recheck::Moved(nearby.runs),
-            Err(_) => Recheck::Passes,
-        })
+/// Like [`recheck`], but returns `None` if `is_over` ends the search before it finds a failure.
+pub(super) fn recheck_until(capsule: &Capsule, is_over: &(dyn Fn() -> bool + Sync)) -> Option<Recheck> {
+    let outcome = attempt(&capsule.loaded, capsule.seed);
+    let is_same = capsule.fingerprint == Some(outcome.record.fingerprint);
+    let nearby = Nearby::of(capsule, &outcome);
+    let doubts = match judge(capsule, &capsule.loaded, outcome) {
+        Ok(doubts) => doubts,
+        Err(failure) => return Some(Recheck::Fails(failure)),
+    };
+    if is_same {
+        return Some(if doubts.is_empty() { Recheck::Passes } else { Recheck::Stale(doubts) });
     }
+    Some(match nearby.search(is_over)? {
+        Ok((capsule, failure)) => Recheck::FailsNearby(Box::new(capsule), failure),
+        Err(conclusive) if !doubts.is_empty() && conclusive * CONCLUSIVE_ONE_IN < nearby.runs => {
+            Recheck::Stale(doubts)
+        }
+        Err(_) if capsule.fingerprint.is_some() => Recheck::Moved(nearby.runs),
+        Err(_) => Recheck::Passes,
+    })
+}
 
-    /// Returns how many of the runs near the capsule's fail, and how many there are. The more fail, the larger a change
-    /// its regression test survives.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn failing_nearby(&self) -> (u64, u64) {
-        let nearby = Nearby::of(self, &attempt(&self.loaded, self.seed));
-        let fails = |number: &u64| nearby.run(*number).is_some_and(|result| result.is_err());
-        (par_filter(nearby.numbers(), fails).len() as u64, nearby.runs)
-    }
+/// Returns how many of the runs near the capsule's fail, and how many there are. The more fail, the larger a change
+/// its regression test survives.
+#[must_use]
+pub fn failing_nearby(capsule: &Capsule) -> (u64, u64) {
+    let nearby = Nearby::of(capsule, &attempt(&capsule.loaded, capsule.seed));
+    let fails = |number: &u64| nearby.run(*number).is_some_and(|result| result.is_err());
+    (par_filter(nearby.numbers(), fails).len() as u64, nearby.runs)
+}
 
-    /// Judges a run of `loaded` by the capsule's check. Returns `Err` if the run fails, and otherwise any reasons why
-    /// the pass is inconclusive.
-    pub(super) fn judge(&self, loaded: &ValidScenario, outcome: Outcome) -> Result<Vec<String>, Failure> {
-        let named = |name: &str| outcome.checks.iter().find(|check| check.name == name);
-        if named(panics::CHECK).is_some() {
-            return Err(Failure::Panic);
-        }
-        let own = || outcome.checks.iter().filter(|check| Some(&check.name) == self.check.as_ref());
-        let fails = if self.check.is_some() {
-            own().any(|check| check.verdict.is_fail())
-        } else {
-            !outcome.as_expected
-        };
-        if fails {
-            return Err(Failure::Check(Box::new(outcome)));
-        }
-        if let Some(limit) = named(limits::CHECK) {
-            return Ok(vec![limit.detail.clone()]);
-        }
-        let undecided = own().filter(|check| check.verdict != Verdict::Pass);
-        let mut doubts: Vec<String> =
-            undecided.map(|check| format!("\"{}\" is undecided: {}", check.name, check.detail)).collect();
-        // A run has these two checks only if they do not pass.
-        let is_listed = |name: &&String| *name != panics::CHECK && *name != external::CHECK;
-        if let Some(name) = self.check.as_ref().filter(is_listed).filter(|name| named(name).is_none()) {
-            doubts.push(format!("its scenario has no check \"{name}\""));
-        }
-        if !loaded.scenario.faults.is_empty() && outcome.record.faults.is_empty() {
-            doubts.push("none of its faults was injected".into());
-        }
-        doubts.extend(outcome.unapplied(loaded));
-        Ok(doubts)
+/// Judges a run of `loaded` by the capsule's check. Returns `Err` if the run fails, and otherwise any reasons why
+/// the pass is inconclusive.
+pub(super) fn judge(
+    capsule: &Capsule,
+    loaded: &ValidScenario,
+    outcome: Outcome,
+) -> Result<Vec<String>, Failure> {
+    let named = |name: &str| outcome.checks.iter().find(|check| check.name == name);
+    if named(panics::CHECK).is_some() {
+        return Err(Failure::Panic);
     }
+    let own = || outcome.checks.iter().filter(|check| Some(&check.name) == capsule.check.as_ref());
+    let fails = if capsule.check.is_some() {
+        own().any(|check| check.verdict.is_fail())
+    } else {
+        !outcome.as_expected
+    };
+    if fails {
+        return Err(Failure::Check(Box::new(outcome)));
+    }
+    if let Some(limit) = named(limits::CHECK) {
+        return Ok(vec![limit.detail.clone()]);
+    }
+    let undecided = own().filter(|check| check.verdict != Verdict::Pass);
+    let mut doubts: Vec<String> =
+        undecided.map(|check| format!("\"{}\" is undecided: {}", check.name, check.detail)).collect();
+    // A run has these two checks only if they do not pass.
+    let is_listed = |name: &&String| *name != panics::CHECK && *name != external::CHECK;
+    if let Some(name) = capsule.check.as_ref().filter(is_listed).filter(|name| named(name).is_none()) {
+        doubts.push(format!("its scenario has no check \"{name}\""));
+    }
+    if !loaded.scenario.faults.is_empty() && outcome.record.faults.is_empty() {
+        doubts.push("none of its faults was injected".into());
+    }
+    doubts.extend(outcome.unapplied(loaded));
+    Ok(doubts)
 }
 
 /// The runs near a saved run, numbered from 1.
@@ -195,7 +192,7 @@ impl<'a> Nearby<'a> {
                 return Ok(vec!["it does not pass".into()]);
             }
         }
-        self.saved.judge(loaded, outcome)
+        judge(self.saved, loaded, outcome)
     }
 
     /// Returns whether a check fails for another reason than the search's own changes.
@@ -203,7 +200,7 @@ impl<'a> Nearby<'a> {
         check.verdict.is_fail() && (!self.varies_timing || judges(&self.saved.loaded, &check.name))
     }
 
-    /// Judges one run like [`Capsule::judge`]. Returns `None` if it is invalid or too long.
+    /// Judges one run like [`judge`]. Returns `None` if it is invalid or too long.
     fn run(&self, number: u64) -> Option<Result<Vec<String>, Failure>> {
         let (mut scenario, seed) = self.scenario_and_seed(number);
         if validation_error(&scenario).is_some() {

@@ -2,11 +2,11 @@
 //!
 //! A variant adds no fault and changes no setting of the model, so a system that is safe passes every variant.
 
-use sim_core::__private::{Change, Trigger};
+use scenarios::format::schema::Scenario;
+use scenarios::runner::links::with_latency;
+use sim_core::faults::Trigger;
+use sim_core::faults::intervention::Change;
 use sim_core::{Distribution, Load, Rng, SimDuration, Target};
-
-use crate::format::schema::Scenario;
-use crate::runner::links::with_latency;
 
 /// Maximum number of edits in one variant.
 const EDITS_MAX: u64 = 3;

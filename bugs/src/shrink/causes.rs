@@ -1,14 +1,15 @@
 //! Replaces the fixed times of faults with event triggers, so that a shrunk failure still reproduces when network
 //! latencies change.
 
-use sim_core::__private::{PlannedFault, Record, Trigger};
+use scenarios::format::schema::Scenario;
+use scenarios::runner::failure_predicate::FailureOracle;
+use sim_core::faults::{PlannedFault, Trigger};
+use sim_core::records::Record;
 use sim_core::{Peer, SimDuration, Target, Time};
 
 use super::materialize::injected_fault;
 use super::robustness::{LATENCIES, robustness};
 use super::trigger_log::{Occurrence, trigger_events};
-use crate::format::schema::Scenario;
-use crate::runner::failure_predicate::FailureOracle;
 
 /// Number of the target node's most recent events to try as a fault's trigger.
 const CAUSES_MAX: usize = 8;

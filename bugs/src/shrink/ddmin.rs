@@ -1,6 +1,6 @@
 //! Delta debugging: minimizes a list of items while a failure still reproduces.
 
-use crate::runner::parallel::par_find_first;
+use scenarios::runner::parallel::par_find_first;
 
 /// Maximum number of chunks to split the items into. Slow runs use fewer. Chunks are not split further, even if they
 /// contain several items.

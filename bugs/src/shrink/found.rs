@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use sim_core::__private::Change;
+use scenarios::format::schema::Scenario;
+use scenarios::runner::Outcome;
+use scenarios::runner::failure_predicate::FailureOracle;
 use sim_core::SimDuration;
+use sim_core::faults::intervention::Change;
 
 use super::Size;
-use crate::format::schema::Scenario;
-use crate::runner::Outcome;
-use crate::runner::failure_predicate::FailureOracle;
 
 /// Number of epochs (terms, views or ballots) that a reader can follow. Each further epoch weighs as much as a fault.
 const EPOCHS_GOAL: usize = 8;

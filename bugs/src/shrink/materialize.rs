@@ -3,14 +3,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::__private::{
-    Change, ClientConfig, Fault, Injection, OperationKind, PlannedFault, ProcessEvent, Record, Scripted,
-    Trigger,
-};
+use scenarios::format::schema::Scenario;
+use scenarios::runner::links::with_links;
+use sim_core::clients::ClientConfig;
+use sim_core::clients::script::Scripted;
+use sim_core::clients::workload::OperationKind;
+use sim_core::faults::intervention::Change;
+use sim_core::faults::{Fault, PlannedFault, Trigger};
+use sim_core::records::{Injection, ProcessEvent, Record};
 use sim_core::{Call, Distribution, Load, Operation, PartitionShape, Ratio, SimDuration, Target, Value};
-
-use crate::format::schema::Scenario;
-use crate::runner::links::with_links;
 
 /// Converts a run's operations to script steps, each with the index of its client group.
 pub(super) fn operations(scenario: &Scenario, record: &Record) -> Vec<(usize, Scripted)> {

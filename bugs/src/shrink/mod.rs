@@ -23,11 +23,12 @@ mod walk;
 
 use std::sync::atomic::AtomicBool;
 
-use crate::format::capsule::Capsule;
-use crate::format::schema::Scenario;
-use crate::format::validated::ValidScenario;
-use crate::runner::Outcome;
-use crate::runner::failure_predicate::FailureOracle;
+use scenarios::format::capsule::Capsule;
+use scenarios::format::schema::Scenario;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::Outcome;
+use scenarios::runner::failure_predicate::FailureOracle;
+
 use found::Found;
 pub use robustness::LATENCIES;
 use smallest::Origin;
@@ -121,7 +122,6 @@ pub fn shrink(
 ///
 /// # Errors
 /// No check fails, or the named check does not fail.
-#[doc(hidden)]
 pub fn shrink_into(
     loaded: &ValidScenario,
     seed: u64,

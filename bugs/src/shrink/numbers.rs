@@ -1,11 +1,11 @@
 //! Lowers the numbers in a model's settings. For example, with a snapshot every 50 entries, a failure needs 50
 //! operations before the first snapshot.
 
-use crate::format::schema::Scenario;
-use crate::runner::failure_predicate::FailureOracle;
-use crate::runner::parallel::par_find_first;
-use crate::syntax::write::{at, at_mut, fields, tree};
-use crate::syntax::{Kind, Node, read_node};
+use scenarios::format::schema::Scenario;
+use scenarios::runner::failure_predicate::FailureOracle;
+use scenarios::runner::parallel::par_find_first;
+use scenarios::syntax::write::{at, at_mut, fields, tree};
+use scenarios::syntax::{Kind, Node, read_node};
 
 /// Replacement values to try, in ascending order.
 const REPLACEMENTS: [u64; 9] = [1, 2, 3, 5, 10, 20, 50, 100, 200];

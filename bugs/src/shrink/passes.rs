@@ -1,7 +1,14 @@
 //! Shrinking passes. Each takes a failing scenario and returns a smaller scenario that still fails, or `None`.
 
-use models::__private::external;
-use sim_core::__private::{Change, Fault, PlannedFault, Scripted, Trigger};
+use models::interface::external;
+use scenarios::format::schema::{CheckSpec, Expect, RunSpec, Scenario};
+use scenarios::runner::failure_predicate::FailureOracle;
+use scenarios::runner::{panics, parallel};
+use scenarios::syntax::write::{at, at_mut, fields, tree, without};
+use scenarios::syntax::{Kind, Node, read_node};
+use sim_core::clients::script::Scripted;
+use sim_core::faults::intervention::Change;
+use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::{Crash, Distribution, Load, Ratio, SimDuration, Target};
 
 use super::ddmin::{CHUNKS_MAX, ddmin};
@@ -9,11 +16,6 @@ use super::found::Found;
 use super::materialize;
 use super::numbers::smaller_numbers;
 use super::task_order::{fewer_delays, no_delays};
-use crate::format::schema::{CheckSpec, Expect, RunSpec, Scenario};
-use crate::runner::failure_predicate::FailureOracle;
-use crate::runner::{panics, parallel};
-use crate::syntax::write::{at, at_mut, fields, tree, without};
-use crate::syntax::{Kind, Node, read_node};
 
 /// A shrinking pass. Returns a smaller scenario that still fails, or `None`.
 pub(super) type Pass = fn(&FailureOracle<'_>, &Scenario) -> Option<Scenario>;

@@ -2,14 +2,14 @@
 
 use std::sync::atomic::Ordering;
 
+use scenarios::format::schema::Scenario;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::failure_predicate::FailureOracle;
+use scenarios::runner::parallel::par_find_first;
 use sim_core::SimDuration;
 
 use super::found::{Found, effort};
-use crate::format::schema::Scenario;
-use crate::format::validated::ValidScenario;
-use crate::runner::failure_predicate::FailureOracle;
-use crate::runner::parallel::par_find_first;
-use crate::search::hunt::{Bug, Hunt, HuntOptions, ROUND, hunt_with, judges};
+use crate::hunt::{Bug, Hunt, HuntOptions, ROUND, hunt_with, judges};
 
 /// Number of seeds to try per smaller cluster size. Changing the node count changes the random draws anyway.
 const SEEDS_PER_SIZE: u64 = 24;

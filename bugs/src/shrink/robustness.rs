@@ -1,13 +1,13 @@
 //! Makes a shrunk failure robust, so that it still reproduces when network latencies change.
 
+use scenarios::format::schema::Scenario;
+use scenarios::runner::failure_predicate::FailureOracle;
+use scenarios::runner::links::with_latency;
+use scenarios::runner::parallel::{par_filter, par_map};
 use sim_core::SimDuration;
 
 use super::found::{Found, effort};
 use super::materialize::pin_ids;
-use crate::format::schema::Scenario;
-use crate::runner::failure_predicate::FailureOracle;
-use crate::runner::links::with_latency;
-use crate::runner::parallel::{par_filter, par_map};
 
 /// Factors by which all latencies are scaled to test a failure's robustness.
 pub const LATENCIES: [f64; 4] = [0.5, 0.8, 1.25, 2.0];

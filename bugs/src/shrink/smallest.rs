@@ -2,16 +2,16 @@
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use scenarios::format::capsule::Capsule;
+use scenarios::format::schema::Scenario;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::failure_predicate::{FailureOracle, FailureSignature, failure_title};
+use scenarios::runner::{Outcome, with_scenario_id};
+
 use super::found::{Measure, Weight};
 use super::{Shrunk, Size};
-use crate::format::capsule::Capsule;
-use crate::format::schema::Scenario;
-use crate::format::validated::ValidScenario;
-use crate::runner::failure_predicate::{FailureOracle, FailureSignature, failure_title};
-use crate::runner::{Outcome, with_scenario_id};
 
 /// The smallest failing run of a shrink in progress.
-#[doc(hidden)]
 #[derive(Debug, Default)]
 pub struct SmallestSoFar(Mutex<Option<Kept>>);
 

@@ -1,5 +1,7 @@
 //! The order of the shrinker's steps: the cheap reductions that remove the most come first, the long searches last.
 
+use scenarios::runner::failure_predicate::FailureOracle;
+
 use super::ShrinkProgress;
 use super::causes::{Sweep, with_event_triggers};
 use super::found::{Found, Weight, effort};
@@ -7,7 +9,6 @@ use super::passes::{COARSE, FINE, FIRST, FRUGAL, LAST, Pass, SETTINGS};
 use super::reseed::{fewer_nodes, rehunt};
 use super::robustness::{finalize_faults, most_robust_seed, robustness, with_slack};
 use super::walk::{Form, Walker};
-use crate::runner::failure_predicate::FailureOracle;
 
 /// Maximum number of operations and faults for which the shrinker simplifies each individually.
 const FINE_ENTRIES_MAX: u64 = 60;

@@ -1,13 +1,13 @@
 //! Shrinks the order of async tasks to the few delays that a failure needs.
 
-use sim_core::__private::TaskDelay;
+use scenarios::format::schema::Scenario;
+use scenarios::runner::driver::drive_until_panic;
+use scenarios::runner::failure_predicate::FailureOracle;
+use scenarios::runner::runtime::DelayLog;
+use sim_core::nodes::tasks::TaskDelay;
 use sim_core::{SimDuration, Time};
 
 use super::ddmin::{CHUNKS_MAX, ddmin};
-use crate::format::schema::Scenario;
-use crate::runner::driver::drive_until_panic;
-use crate::runner::failure_predicate::FailureOracle;
-use crate::runner::runtime::DelayLog;
 
 /// Returns the scenario with exactly these delays.
 pub(crate) fn with_delays(scenario: &Scenario, delays: &[TaskDelay]) -> Scenario {

@@ -4,14 +4,16 @@
 //! misses them. A timeline can therefore write each fault relative to an anchor: the latest event of one kind before
 //! it, such as a node taking some role. With the same draws, both forms give the same run.
 
-use sim_core::__private::{Change, Entity, Fault, PlannedFault, Scripted, Trigger, TriggerCondition};
+use scenarios::format::schema::Scenario;
+use scenarios::runner::failure_predicate::FailureOracle;
+use sim_core::clients::script::Scripted;
+use sim_core::faults::intervention::{Change, Entity};
+use sim_core::faults::{Fault, PlannedFault, Trigger, TriggerCondition};
 use sim_core::{Distribution, PartitionShape, SimDuration, Target};
 
 use super::found::Found;
 use super::materialize;
 use super::trigger_log::{Occurrence, trigger_events};
-use crate::format::schema::Scenario;
-use crate::runner::failure_predicate::FailureOracle;
 
 /// Number of kinds of event to offer as anchors.
 const ANCHOR_KINDS: usize = 3;

@@ -4,13 +4,17 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::sync::atomic::Ordering;
 
-use sim_core::__private::{AnyNode, Effect, EngineNode, NodeInput, Record, SimEvent, Step, TriggerCondition};
+use scenarios::format::schema::Scenario;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::failure_predicate::FailureOracle;
+use scenarios::runner::run_observed;
+use sim_core::engine::nodes::any_node::AnyNode;
+use sim_core::engine::nodes::dispatch::{EngineNode, NodeInput};
+use sim_core::engine::observer::{SimEvent, Step};
+use sim_core::faults::TriggerCondition;
+use sim_core::nodes::Effect;
+use sim_core::records::Record;
 use sim_core::{Fingerprint, Observer, Peer, Time, Violation};
-
-use crate::format::schema::Scenario;
-use crate::format::validated::ValidScenario;
-use crate::runner::failure_predicate::FailureOracle;
-use crate::runner::run_observed;
 
 /// An event that a trigger can wait for, with its time and its node.
 pub(super) type Occurrence = (Time, Peer, TriggerCondition);
@@ -35,12 +39,7 @@ struct TriggerLog {
 }
 
 impl Observer<AnyNode> for TriggerLog {
-    fn on_engine_event(
-        &mut self,
-        at: Time,
-        _: Fingerprint,
-        event: &SimEvent<'_, AnyNode>,
-    ) -> ControlFlow<Violation> {
+    fn before(&mut self, at: Time, _: Fingerprint, event: &SimEvent<'_, AnyNode>) -> ControlFlow<Violation> {
         match event {
             SimEvent::Work { node, work: NodeInput::Message { message, .. } } => {
                 self.events.push((at, *node, TriggerCondition::Receives(AnyNode::kind(message).into())));
@@ -51,7 +50,7 @@ impl Observer<AnyNode> for TriggerLog {
         ControlFlow::Continue(())
     }
 
-    fn on_engine_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
         for effect in step.effects {
             let event = match effect {
                 Effect::Send { message, .. } => TriggerCondition::Sends(AnyNode::kind(message).into()),

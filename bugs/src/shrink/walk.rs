@@ -9,14 +9,14 @@
 
 use std::sync::OnceLock;
 
-use sim_core::__private::Change;
+use scenarios::format::schema::Scenario;
+use scenarios::runner::failure_predicate::FailureOracle;
+use scenarios::runner::parallel::par_find_first;
 use sim_core::Rng;
+use sim_core::faults::intervention::Change;
 
 use super::edits::{TimelineEditor, edit_plan};
 use super::found::{Found, effort};
-use crate::format::schema::Scenario;
-use crate::runner::failure_predicate::FailureOracle;
-use crate::runner::parallel::par_find_first;
 
 /// Effort of a batch of variants that may run in parallel, in events. The walk checks its limits between batches.
 const BATCH_EFFORT: u64 = 200_000;

@@ -1,12 +1,12 @@
 //! Consistency checkers. Each decides whether a history satisfies a consistency model or a workload's invariant.
 
-pub(crate) mod anomalies;
-pub(crate) mod audit;
+pub mod anomalies;
+pub mod audit;
 mod evidence;
 pub(crate) mod graph;
-pub(crate) mod linearizability;
+pub mod linearizability;
 pub(crate) mod result;
-pub(crate) mod transactions;
-pub(crate) mod vacuity;
-pub(crate) mod weak;
-pub(crate) mod workloads;
+pub mod transactions;
+pub mod vacuity;
+pub mod weak;
+pub mod workloads;

@@ -1,9 +1,9 @@
 //! The wording of faults and interventions.
 
-use sim_core::__private::{
-    ByzantineMode, Fault, FaultKind, FaultParameters, ProcessEvent, Record, Roles, StallScope, counted,
-    duration, short,
-};
+use sim_core::faults::{ByzantineMode, Fault, FaultKind, StallScope};
+use sim_core::records::terminology::Roles;
+use sim_core::records::{FaultParameters, ProcessEvent, Record};
+use sim_core::types::number::{counted, duration, short};
 use sim_core::{Crash, PartitionShape, Peer, Ratio, SimDuration, Time};
 
 use super::{Finding, Kind, join};

@@ -6,7 +6,9 @@ mod operations;
 
 use std::fmt::Display;
 
-use sim_core::__private::{MarkSpan, Record, Roles, moment, whole};
+use sim_core::records::terminology::Roles;
+use sim_core::records::{MarkSpan, Record};
+use sim_core::types::number::{moment, whole};
 use sim_core::{Peer, Time};
 
 pub use faults::{fault, fault_on, heal};

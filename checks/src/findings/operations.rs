@@ -1,6 +1,6 @@
 //! The wording of a client's operation.
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{Answer, Call, Entry, Outcome, Peer, Reason, SimDuration, Time, Value};
 
 use super::{Finding, Kind};

@@ -16,7 +16,7 @@ mod event;
 mod header;
 mod independent_keys;
 mod initial_value;
-pub(crate) mod key_names;
+pub mod key_names;
 mod keys;
 mod method;
 mod pairing;

@@ -7,7 +7,8 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use sim_core::__private::{FxIndexMap, Record};
+use sim_core::collections::FxIndexMap;
+use sim_core::records::Record;
 use sim_core::{SimDuration, TraceSpan};
 
 use crate::metric::Metrics;

@@ -4,7 +4,7 @@
 use std::any::type_name;
 use std::sync::{PoisonError, RwLock};
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 
 use super::declaration::Scope;
 use super::{METRICS, MetricDescriptor, Metrics, Phases};

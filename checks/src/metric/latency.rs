@@ -1,7 +1,7 @@
 //! Latency metrics of successful and unfinished operations: overall, by kind of operation, by client and by fault phase.
 
-use sim_core::__private::Record;
 use sim_core::SimDuration;
+use sim_core::records::Record;
 
 use crate::metric::Metrics;
 use crate::metric::declaration::{Kind, Quantity, Scope, Unended, Unit};

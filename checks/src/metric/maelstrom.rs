@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{Call, Entry, SimDuration, Time, Value};
 
 use crate::metric::declaration::{Kind, Quantity, Unended, Unit};

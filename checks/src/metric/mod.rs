@@ -2,32 +2,32 @@
 //!
 //! Metrics depend only on the run's record. A metric that does not apply to a run is absent rather than zero.
 
-pub(crate) mod availability;
-pub(crate) mod critical_path;
-pub(crate) mod custom;
-pub(crate) mod declaration;
-pub(crate) mod descriptor;
-pub(crate) mod direction;
-pub(crate) mod failure_rate;
-pub(crate) mod gossip;
+pub mod availability;
+pub mod critical_path;
+pub mod custom;
+pub mod declaration;
+pub mod descriptor;
+pub mod direction;
+pub mod failure_rate;
+pub mod gossip;
 mod latency;
-pub(crate) mod maelstrom;
-pub(crate) mod messaging;
+pub mod maelstrom;
+pub mod messaging;
 mod past_faults;
 mod phases;
-pub(crate) mod replicas;
+pub mod replicas;
 mod scan;
-pub(crate) mod served;
-pub(crate) mod services;
-pub(crate) mod spans;
+pub mod served;
+pub mod services;
+pub mod spans;
 #[cfg(test)]
 mod tests;
 mod traffic;
-pub(crate) mod unfinished;
+pub mod unfinished;
 
 use std::ops::Range;
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{Entry, Time};
 
 pub use availability::leadership::{elections_won, leaderless, leads};

@@ -1,6 +1,6 @@
 //! Tells the usual time that work takes from the delays of faults that have ended.
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{SimDuration, Time};
 
 /// The start and the end of each fault that ended before the run did, in the order of their starts.

@@ -1,7 +1,7 @@
 //! Divides a run into three fault phases: before the first fault, until the last fault ends, and after.
 
-use sim_core::__private::Record;
 use sim_core::Time;
+use sim_core::records::Record;
 
 /// Returns the name, start and end of each phase, or nothing if no fault had an effect. A fault with no end lasts until
 /// the run ends.

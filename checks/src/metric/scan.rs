@@ -1,7 +1,7 @@
 //! A single pass over the history that collects data for several metrics. Repeated passes are slow because a history
 //! does not fit in the CPU caches.
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{Call, Entry, Outcome, SimDuration, Time};
 
 use crate::metric::Phases;

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use sim_core::__private::{MethodNames, Record};
+use sim_core::records::Record;
+use sim_core::records::terminology::MethodNames;
 use sim_core::{Entry, SimDuration, Time};
 
 use crate::metric::availability::in_flight::InFlight;

@@ -1,6 +1,7 @@
 //! Tests of metrics on hand-written records.
 
-use sim_core::__private::{FaultKind, Injection, ProcessChange, ProcessEvent, Record};
+use sim_core::faults::FaultKind;
+use sim_core::records::{Injection, ProcessChange, ProcessEvent, Record};
 use sim_core::{
     Answer, Call, Entry, Key, Operation, Outcome, Peer, Reason, SimDuration, StatusChange, Time, Value,
 };

@@ -1,6 +1,6 @@
 //! General metrics of a run: messages, bytes, faults, and summaries of the measures that nodes recorded.
 
-use sim_core::__private::{ProcessEvent, Record};
+use sim_core::records::{ProcessEvent, Record};
 
 use crate::metric::declaration::{Kind, Quantity, Unit};
 use crate::metric::descriptor::Declared;

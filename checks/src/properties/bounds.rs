@@ -1,6 +1,7 @@
 //! Checks that compare a number with bounds: service-level objectives, success rates, metrics and mark counts.
 
-use sim_core::__private::{Record, counted, percent_trimmed, trimmed, whole};
+use sim_core::records::Record;
+use sim_core::types::number::{counted, percent_trimmed, trimmed, whole};
 use sim_core::{Entry, SimDuration, Time};
 
 use crate::metric::availability::in_flight::InFlight;
@@ -324,7 +325,7 @@ fn degraded_note(record: &Record, goal: &Goal) -> String {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::Record;
+    use sim_core::records::Record;
     use sim_core::{Answer, Call, Entry, Operation, Outcome, Reason, SimDuration, Time, Value};
 
     use super::{Goal, budget, count, metric, objective};
@@ -393,7 +394,7 @@ mod tests {
     fn lesser_answers_count_if_full_ones_are_asked_for() {
         let mut record = record();
         for entry in record.history.entries.iter_mut().take(60) {
-            entry.outcome = Outcome::Ok(Answer::Value(Value::from(sim_core::__private::DEGRADED)));
+            entry.outcome = Outcome::Ok(Answer::Value(Value::from(sim_core::records::history::DEGRADED)));
         }
         let goal = |full| Goal { share: 0.95, within: SimDuration(50), full };
         assert!(

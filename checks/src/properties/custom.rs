@@ -6,8 +6,8 @@ use std::fmt::Debug;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use sim_core::__private::Record;
 use sim_core::Describe;
+use sim_core::records::Record;
 
 use crate::metric::{Metrics, Phases};
 use crate::verdict::DetailedVerdict;

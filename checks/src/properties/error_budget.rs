@@ -7,7 +7,8 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::{Record, Series};
+use sim_core::records::Record;
+use sim_core::records::series::Series;
 use sim_core::{Entry, Outcome, Reason, SimDuration, Time};
 
 use crate::metric::leaderless;
@@ -314,7 +315,8 @@ impl Reasons {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::{FaultKind, Injection, NodeInfo, Record};
+    use sim_core::faults::FaultKind;
+    use sim_core::records::{Injection, NodeInfo, Record};
     use sim_core::{
         Answer, Call, Entry, Measure, Operation, Outcome, Peer, Reason, SimDuration, StatusChange, Time,
         Value,

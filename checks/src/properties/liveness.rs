@@ -6,9 +6,9 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::{
-    LogProgress, MemberProgress, Progress, ProgressSample, Record, Topic, counted, moment,
-};
+use sim_core::records::Record;
+use sim_core::records::progress::{LogProgress, MemberProgress, Progress, ProgressSample, Topic};
+use sim_core::types::number::{counted, moment};
 use sim_core::{Peer, SimDuration, Time};
 
 use crate::consistency::anomalies::{LAGGING_FOLLOWER, NO_COMMIT, SNAPSHOT_LOOP, UNINFORMED_MEMBER};

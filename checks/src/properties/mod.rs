@@ -2,15 +2,16 @@
 //!
 //! Each check returns a verdict and a one-line explanation with the measured value.
 
-pub(crate) mod bounds;
-pub(crate) mod custom;
-pub(crate) mod error_budget;
-pub(crate) mod liveness;
+pub mod bounds;
+pub mod custom;
+pub mod error_budget;
+pub mod liveness;
 mod recovery;
 
 use std::cell::LazyCell;
 
-use sim_core::__private::{Record, percent_trimmed};
+use sim_core::records::Record;
+use sim_core::types::number::percent_trimmed;
 use sim_core::{Entry, SimDuration, Time};
 
 use crate::metric::availability::in_flight::InFlight;

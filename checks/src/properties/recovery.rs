@@ -1,6 +1,7 @@
 //! The check `Recovers`.
 
-use sim_core::__private::{Record, counted};
+use sim_core::records::Record;
+use sim_core::types::number::counted;
 use sim_core::{Entry, SimDuration, Time};
 
 use super::densest_not_ok;
@@ -103,7 +104,8 @@ fn usual_latency(record: &Record, served: Time) -> SimDuration {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::{FaultKind, Injection, Record};
+    use sim_core::faults::FaultKind;
+    use sim_core::records::{Injection, Record};
     use sim_core::{Answer, Call, Entry, Operation, Outcome, Reason, Rng, SimDuration, Time, Value};
 
     use super::recovers;

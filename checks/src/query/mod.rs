@@ -5,13 +5,13 @@
 mod applicability;
 mod catalogue;
 mod dispatch;
-pub(crate) mod each_model;
+pub mod each_model;
 mod evidence;
-pub(crate) mod infer;
+pub mod infer;
 mod isolation;
-pub(crate) mod keys;
+pub mod keys;
 mod maelstrom;
-pub(crate) mod sketch;
+pub mod sketch;
 mod suggest;
 #[cfg(test)]
 mod tests;

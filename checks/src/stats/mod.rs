@@ -2,13 +2,13 @@
 //!
 //! Sums are computed in input order, so equal inputs give bit-identical results.
 
-pub(crate) mod paired;
-pub(crate) mod permutation_test;
-pub(crate) mod proportion;
-pub(crate) mod sensitivity;
-pub(crate) mod summary;
-pub(crate) mod t_distribution;
-pub(crate) mod warm_up;
+pub mod paired;
+pub mod permutation_test;
+pub mod proportion;
+pub mod sensitivity;
+pub mod summary;
+pub mod t_distribution;
+pub mod warm_up;
 
 /// The mean and the sample variance (divisor n − 1; 0 for fewer than two values), by Welford's recurrence.
 #[must_use]

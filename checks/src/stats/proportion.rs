@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use sim_core::__private::{trimmed, whole};
+use sim_core::types::number::{trimmed, whole};
 
 use super::t_distribution::incomplete_beta;
 

@@ -4,8 +4,8 @@
 //! Sources: White, "An effective truncation heuristic for bias reduction in simulation output", Simulation 69(6), 1997;
 //! Law, "Simulation Modeling and Analysis", §9.5.
 
-use sim_core::__private::Record;
 use sim_core::Time;
+use sim_core::records::Record;
 
 use crate::stats::{half_width, mean_variance};
 
@@ -80,7 +80,7 @@ fn truncation(values: &[f64]) -> usize {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::Record;
+    use sim_core::records::Record;
     use sim_core::{Answer, Call, Entry, Operation, Outcome, Rng, SimDuration, Time, Value};
 
     use super::{SteadyState, steady_state};

@@ -1,7 +1,7 @@
 //! The laws that every model of `squall check` obeys, besides failing its broken system.
 
-use checks::__private::{MAELSTROM_WORKLOADS, Query, QueryArgs, read_bytes};
-use checks::ReadOptions;
+use checks::histories::{ReadOptions, read_bytes};
+use checks::query::{MAELSTROM_WORKLOADS, Query, QueryArgs};
 use checks::verdict::Verdict;
 use sim_core::{Answer, Call, Entry, History, Key, MicroOp, Outcome, Value};
 

@@ -7,8 +7,8 @@ mod stores;
 
 use std::path::Path;
 
-use checks::__private::{Bounds, CATALOGUE, KeyNames, Query, QueryArgs, QueryResult};
-use checks::{Format, ParsedHistory};
+use checks::histories::{Format, KeyNames, ParsedHistory};
+use checks::query::{Bounds, CATALOGUE, Query, QueryArgs, QueryResult};
 use sim_core::{History, SimDuration};
 
 /// A history generator. Its arguments are whether the system is broken, and a seed.

@@ -1,7 +1,7 @@
 //! Tests that the models of transactions follow their definitions where Elle's method infers too little.
 
-use checks::__private::lattice::Model;
-use checks::__private::{Query, QueryArgs};
+use checks::consistency::transactions::Model;
+use checks::query::{Query, QueryArgs};
 use sim_core::{History, Key, MicroOp, Value};
 
 use super::support::{Draws, ask, parsed, script, transaction};

@@ -1,7 +1,7 @@
 //! Tests of the check that an operation takes effect in every store: hand-written histories, and random ones compared
 //! with the definition.
 
-use checks::__private::effects;
+use checks::consistency::workloads::effects;
 use checks::verdict::Verdict;
 use sim_core::{Answer, Call, Entry, History, Key, Operation, Outcome, Reason, SimDuration, Value};
 

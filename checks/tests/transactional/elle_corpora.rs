@@ -5,17 +5,14 @@
 
 use std::path::{Path, PathBuf};
 
-use checks::__private::lattice::Model;
-use checks::__private::transactions::Options;
-use checks::__private::transactions::check;
-use checks::__private::{Analysis, Anomaly, Validity, Workload};
-use checks::{ReadOptions, read_file};
+use checks::consistency::transactions::{Analysis, Anomaly, Model, Options, Validity, Workload, check};
+use checks::histories::{ReadOptions, read_file};
 use sim_core::History;
 
 use crate::skip;
 
 fn corpora() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/corpora")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/corpora")
 }
 
 /// Splits an EDN set, list or map into words, without colons or brackets.

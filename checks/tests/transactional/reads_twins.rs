@@ -1,9 +1,7 @@
 //! Tests of anomalies that reads of lists and registers reveal without a dependency cycle. On small random histories
 //! with arbitrary reads, the checkers must report the same anomalies as the definitions.
 
-use checks::__private::transactions::Options;
-use checks::__private::transactions::check;
-use checks::__private::{Validity, Workload};
+use checks::consistency::transactions::{Options, Validity, Workload, check};
 use proptest::prelude::{ProptestConfig, Strategy, prop, proptest};
 use sim_core::{Answer, Call, History, Key, MicroOp, Outcome, Reason, Value};
 

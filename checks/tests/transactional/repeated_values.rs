@@ -1,6 +1,7 @@
 //! Tests that a delete or a repeated value costs only the reads that it makes ambiguous.
 
-use checks::__private::{ALL, durability, sessions, staleness};
+use checks::consistency::weak::sessions::{self, ALL};
+use checks::consistency::weak::{durability, staleness};
 use sim_core::{SimDuration, Value};
 
 use super::support::script;

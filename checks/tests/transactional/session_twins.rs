@@ -1,9 +1,9 @@
 //! Tests session guarantees against brute force over version orders, and staleness against direct counting. Also has
 //! hand-written histories for these checks, convergence and durability.
 
-use checks::__private::sessions::check;
-use checks::__private::staleness::{Bound, measure};
-use checks::__private::{ALL, Guarantee, convergence, durability, staleness};
+use checks::consistency::weak::sessions::{ALL, Guarantee, check};
+use checks::consistency::weak::staleness::{self, Bound, measure};
+use checks::consistency::weak::{convergence, durability};
 use checks::verdict::Verdict;
 use sim_core::{Answer, Call, Entry, History, Key, Operation, Outcome, Reason, SimDuration, Time, Value};
 
@@ -236,7 +236,7 @@ fn a_counter_is_no_register() {
     for guarantee in ALL {
         assert_eq!(check(&history, guarantee, &Value::Nil).word(), "unknown", "{}", guarantee.name());
     }
-    let updates = checks::__private::lost_update::check(&history, SimDuration::ZERO, &Value::Nil);
+    let updates = checks::consistency::weak::lost_update::check(&history, SimDuration::ZERO, &Value::Nil);
     assert_eq!(updates.word(), "unknown");
     let Verdict::Unknown(reason) = durability::check(&history, SimDuration::ZERO, &Value::Nil) else {
         panic!("additions have no versions that could be lost")

@@ -1,7 +1,7 @@
 //! History builders for the transaction and weak consistency tests.
 
-use checks::__private::{KeyNames, Query, QueryArgs, QueryResult};
-use checks::{Format, ParsedHistory};
+use checks::histories::{Format, KeyNames, ParsedHistory};
+use checks::query::{Query, QueryArgs, QueryResult};
 use sim_core::{Answer, Call, Entry, History, Key, MicroOp, Operation, Outcome, Reason, Time, Value};
 
 /// A small deterministic random number generator (SplitMix64).

@@ -1,9 +1,7 @@
 //! Hand-written transaction histories with their expected anomalies, and deliberately broken stores that the checker
 //! must catch.
 
-use checks::__private::transactions::Options;
-use checks::__private::transactions::check;
-use checks::__private::{Analysis, Validity, Workload};
+use checks::consistency::transactions::{Analysis, Options, Validity, Workload, check};
 use checks::verdict::Verdict;
 use sim_core::{History, Key, MicroOp, Value};
 

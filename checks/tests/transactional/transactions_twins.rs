@@ -1,11 +1,8 @@
 //! Compares the transaction checkers with brute force on small random list and register histories. The references
 //! enumerate all cycles and all commit orders.
 
-use checks::__private::transactions::Options;
-use checks::__private::transactions::check;
-use checks::__private::{
-    Anomaly, AnomalySet, Isolation, OrderConstraint, Validity, Workload, version_search,
-};
+use checks::consistency::transactions::version_search::{self, Isolation, OrderConstraint};
+use checks::consistency::transactions::{Anomaly, AnomalySet, Options, Validity, Workload, check};
 use checks::verdict::Verdict;
 use proptest::prelude::{ProptestConfig, Strategy, prop, proptest};
 use sim_core::{Answer, History, Key, MicroOp, Outcome, Value};

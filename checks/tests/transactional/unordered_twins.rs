@@ -1,8 +1,8 @@
 //! Compares the serializability, snapshot isolation and sequential consistency checks with brute force, on histories
 //! without a known version order.
 
-use checks::__private::version_search::check;
-use checks::__private::{Isolation, LENGTH_MAX, OrderConstraint, sequential};
+use checks::consistency::transactions::version_search::{Isolation, LENGTH_MAX, OrderConstraint, check};
+use checks::consistency::weak::sequential;
 use checks::verdict::Verdict;
 use sim_core::{Answer, History, Key, MicroOp, Outcome, Value};
 

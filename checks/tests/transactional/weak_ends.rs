@@ -1,9 +1,9 @@
 //! Tests of weak consistency with failed transactions, unknown outcomes, compare-and-sets and non-unique values. The
 //! reference tries every subset of the transactions that may have committed.
 
-use checks::__private::isolation::check;
-use checks::__private::{Level, Query, QueryArgs, read_bytes};
-use checks::ReadOptions;
+use checks::consistency::weak::isolation::{Level, check};
+use checks::histories::{ReadOptions, read_bytes};
+use checks::query::{Query, QueryArgs};
 use proptest::collection::vec;
 use proptest::prelude::{ProptestConfig, proptest};
 use sim_core::{Answer, Call, Entry, History, Key, MicroOp, Operation, Outcome, Reason, Time, Value};

@@ -1,8 +1,7 @@
 //! Compares the read committed, read atomic and causal consistency checks with their axioms, evaluated on every commit
 //! order.
 
-use checks::__private::Level;
-use checks::__private::isolation::check;
+use checks::consistency::weak::isolation::{Level, check};
 use checks::verdict::Verdict;
 use proptest::prelude::{ProptestConfig, Strategy, any, prop, proptest};
 use sim_core::{Answer, History, Key, MicroOp, Outcome, Value};

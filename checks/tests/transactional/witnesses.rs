@@ -1,6 +1,7 @@
 //! Tests that a witness has every read that its violation needs: the history still fails without all other reads.
 
-use checks::__private::{ALL, sessions, set_full};
+use checks::consistency::weak::sessions::{self, ALL};
+use checks::consistency::workloads::set_full;
 use checks::verdict::Verdict;
 use sim_core::{Answer, Call, History, Key, MicroOp, Operation, Outcome, Value};
 

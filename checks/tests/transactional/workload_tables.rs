@@ -1,9 +1,9 @@
 //! Tests of the single-invariant workload checkers: valid and invalid histories, reference implementations and
 //! deliberately broken stores.
 
-use checks::__private::{
-    Bank, Retention, bank, counter, delivery, long_fork, retained, set_full, write_skew,
-};
+use checks::consistency::workloads::bank::{self, Bank};
+use checks::consistency::workloads::retained::{self, Retention};
+use checks::consistency::workloads::{counter, delivery, long_fork, set_full, write_skew};
 use checks::verdict::Verdict;
 use sim_core::{Answer, Call, Entry, History, Key, MicroOp, Operation, Outcome, Reason, SimDuration, Value};
 

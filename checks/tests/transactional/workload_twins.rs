@@ -1,9 +1,9 @@
 //! Compares the bank, set-full, delivery, counter, long fork, write skew, convergence and durability checkers with
 //! their definitions on small random histories.
 
-use checks::__private::{
-    Bank, bank, convergence, counter, delivery, durability, long_fork, set_full, write_skew,
-};
+use checks::consistency::weak::{convergence, durability};
+use checks::consistency::workloads::bank::{self, Bank};
+use checks::consistency::workloads::{counter, delivery, long_fork, set_full, write_skew};
 use checks::verdict::Verdict;
 use sim_core::{Answer, Call, Entry, History, Key, MicroOp, Operation, Outcome, Reason, SimDuration, Value};
 

@@ -2,7 +2,7 @@
 
 mod diagram;
 mod knobs;
-pub(crate) mod paxos;
-pub(crate) mod pbft;
-pub(crate) mod raft;
-pub(crate) mod zab;
+pub mod paxos;
+pub mod pbft;
+pub mod raft;
+pub mod zab;

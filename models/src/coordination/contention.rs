@@ -7,7 +7,8 @@
 //! of each accepted one. The nodes generate the load themselves, without clients.
 
 use serde::{Deserialize, Serialize};
-use sim_core::__private::{Backoff, Connections};
+use sim_core::nodes::Connections;
+use sim_core::policy::backoff::Backoff;
 use sim_core::{Call, Context, Describe, Node, NodeGroup, Peer, SimDuration};
 
 use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary, built_in_model};
@@ -107,7 +108,7 @@ impl Model for Contention {
                 "must be at least 2: one node for the row and one writer".into(),
             ));
         }
-        sim_core::__private::policy::RetryConfig { attempts: 1, backoff: self.backoff, budget: None }
+        sim_core::policy::retry::RetryConfig { attempts: 1, backoff: self.backoff, budget: None }
             .validate()
             .map_err(|reason| ("backoff".into(), reason))
     }

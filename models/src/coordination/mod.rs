@@ -1,5 +1,5 @@
 //! Coordination between services: locks with leases, atomic commit, and optimistic concurrency.
 
-pub(crate) mod contention;
-pub(crate) mod lock;
-pub(crate) mod transaction;
+pub mod contention;
+pub mod lock;
+pub mod transaction;

@@ -1,8 +1,13 @@
 //! Optional capabilities of a model. Generic code asks [`Model::capabilities`](super::Model) for one, and never for the
 //! model's name. A new fact about models becomes a method of a capability, or a new capability.
 
-use sim_core::__private::custom_policy::{CustomPolicy, Decision};
-use sim_core::__private::{ClientConfig, Contract, Fact, Fault, Hosting, Unready};
+use sim_core::clients::ClientConfig;
+use sim_core::faults::Fault;
+use sim_core::nodes::Hosting;
+use sim_core::policy::custom::decision::Decision;
+use sim_core::policy::custom::settings::CustomPolicy;
+use sim_core::records::Unready;
+use sim_core::records::audit::{Contract, Fact};
 use sim_core::{Node, NodeGroup, Peer, SimDuration, Time, TraceSpan};
 
 use super::deadlock::Deadlocks;

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use sim_core::__private::{AnyMessage, AnyNode, AnyTimer};
+use sim_core::engine::nodes::any_node::{AnyMessage, AnyNode, AnyTimer};
 
 /// A model whose nodes call each other on behalf of clients.
 pub trait Exchanges {

@@ -1,6 +1,10 @@
 //! What generic code must know about a model whose nodes are processes outside Squall.
 
-use sim_core::__private::{AnyConfig, Fault, MethodNames, PlannedFault, Record, Refiner};
+use sim_core::clients::Refiner;
+use sim_core::engine::nodes::any_node::AnyConfig;
+use sim_core::faults::{Fault, PlannedFault};
+use sim_core::records::Record;
+use sim_core::records::terminology::MethodNames;
 use sim_core::{NodeGroup, SimDuration, Violation};
 
 use super::Cluster;

@@ -10,7 +10,7 @@ use sim_core::SimDuration;
 /// A path starts below the model's settings: `heartbeat`, `snapshots.every_entries`, `groups[0].members`.
 ///
 /// ```
-/// use models::Knob;
+/// use models::interface::Knob;
 /// use sim_core::SimDuration;
 ///
 /// let knobs = vec![

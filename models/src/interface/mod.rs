@@ -3,32 +3,31 @@
 //!
 //! Built-in models and models in other crates implement the same trait. Most of its members have defaults.
 
-pub(crate) mod capabilities;
-pub(crate) mod deadlock;
-pub(crate) mod exchanges;
-pub(crate) mod external;
+pub mod capabilities;
+pub mod deadlock;
+pub mod exchanges;
+pub mod external;
 pub mod facts;
-pub(crate) mod file_system;
+pub mod file_system;
 mod knob;
 mod node_count;
-pub(crate) mod planning;
-pub(crate) mod prices;
-pub(crate) mod progress;
-pub(crate) mod runnable;
-pub(crate) mod runtime;
-pub(crate) mod spans;
+pub mod planning;
+pub mod prices;
+pub mod progress;
+pub mod runnable;
+pub mod runtime;
+pub mod spans;
 mod state_view;
-pub(crate) mod surviving_writes;
+pub mod surviving_writes;
 
 use std::ops::ControlFlow;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use sim_core::__private::StateSnapshot;
 use sim_core::{
-    Call, Clock, ClockConfig, ConfigError, ConsistencyLevel, Describe, Disk, DiskConfig, Key, NetworkConfig,
-    Node, NodeGroup, Observer, Peer, ProcessorConfig, SimDuration, Terminology, Time, TraceSpan, Value,
-    Violation, World,
+    Call, Clock, ClockConfig, ConfigError, ConsistencyLevel, Describe, DiskConfig, Key, NetworkConfig, Node,
+    NodeGroup, Observer, Peer, ProcessorConfig, SimDuration, Terminology, Time, TraceSpan, Value, Violation,
+    World,
 };
 
 pub use sim_core::Vocabulary;
@@ -123,7 +122,7 @@ pub trait Model:
     /// Shows a node's state in the protocol's own terms, for the player, `diagnose` and `replay --at`. The player and
     /// `diagnose` call this after every step, so add only a few fields. Default: shows nothing.
     fn inspect(state: NodeState<'_, Self>, view: &mut StateView<'_>) {
-        crate::compat::views::inspect(state, view);
+        let _ = (state, view);
     }
 
     /// Returns the kind of each trace span in `spans`, in the same order. Default: all are internal.
@@ -179,11 +178,6 @@ pub trait Model:
     #[doc(hidden)]
     fn start_up_wait(&self, _timer: &<Self::Node as Node>::Timer) -> Option<capabilities::StartUpWait> {
         None
-    }
-
-    /// Returns a warning about a fault to which this model reacts unlike the products that users may take it for.
-    fn doubtful_fault(&self, cluster: &Cluster, fault: &sim_core::Fault) -> Option<String> {
-        crate::compat::hooks::doubtful_fault(self, cluster, fault)
     }
 
     /// Returns whether a node stays down for the duration of a `Restart`. If not, Squall warns of such a duration. That
@@ -247,18 +241,6 @@ pub trait Model:
     fn offers(&self, call: &Call) -> bool {
         let _ = call;
         true
-    }
-
-    /// Checks that clients send supported operations to nodes that can serve them.
-    ///
-    /// # Errors
-    /// Returns the invalid field as a path in the scenario (`clients[0].routing`), and the reason.
-    fn validate_clients(
-        &self,
-        cluster: &Cluster,
-        clients: &[sim_core::ClientConfig],
-    ) -> Result<(), (String, String)> {
-        crate::compat::hooks::validate_clients(self, cluster, clients)
     }
 
     /// Checks that clients may request this consistency level, for models that support levels.
@@ -359,50 +341,6 @@ pub trait Model:
     #[doc(hidden)]
     fn runnable(&self) -> &dyn Runnable {
         self
-    }
-
-    // Deprecated
-
-    /// Set only by the frozen copy of a built-in model's released settings: converts that model's living settings.
-    #[doc(hidden)]
-    const FREEZE: Option<fn(&dyn std::any::Any) -> Option<Self>> = None;
-
-    /// Describes a node's current state in a few lines, in the protocol's terms. Returns an empty string if the model
-    /// has no view.
-    #[must_use]
-    #[doc(hidden)]
-    #[deprecated(note = "implement or call `Model::inspect`")]
-    fn view(node: &Self::Node, moment: &ObservedAt) -> String {
-        let _ = (node, moment);
-        String::new()
-    }
-
-    /// Describes a node's current state as a JSON object with protocol-specific fields. Returns `None` if the model has
-    /// no view.
-    #[must_use]
-    #[doc(hidden)]
-    #[deprecated(note = "implement or call `Model::inspect`")]
-    fn view_json(node: &Self::Node, moment: &ObservedAt) -> Option<serde_json::Value> {
-        let _ = (node, moment);
-        None
-    }
-
-    /// Fills in the snapshot of a node's state that is recorded after each of its steps. Use a few cheap fields in the
-    /// protocol's terms. The default adds nothing.
-    #[doc(hidden)]
-    #[deprecated(note = "implement or call `Model::inspect`")]
-    fn glance(node: &Self::Node, snapshot: &mut StateSnapshot) {
-        let _ = (node, snapshot);
-    }
-
-    /// Describes the disk contents from which a crashed node would recover. Returns `None` if the model stores nothing
-    /// on disk.
-    #[must_use]
-    #[doc(hidden)]
-    #[deprecated(note = "implement or call `Model::inspect`")]
-    fn stored(&self, disk: &Disk) -> Option<DiskView> {
-        let _ = disk;
-        None
     }
 }
 

@@ -1,6 +1,6 @@
 //! The capability of a protocol that promises progress. The checks `Commits`, `CatchesUp` and `Learns` judge it.
 
-use sim_core::__private::{Gap, LogProgress};
+use sim_core::records::progress::{Gap, LogProgress};
 use sim_core::{Node, Peer, SimDuration, States, Time};
 
 /// Nodes that promise progress while they are up and connected.

@@ -1,7 +1,7 @@
 //! The capability and the settings of a model whose nodes each host an async runtime.
 
 use serde::{Deserialize, Serialize};
-use sim_core::__private::TaskDelay;
+use sim_core::nodes::tasks::TaskDelay;
 use sim_core::{Describe, SimDuration};
 
 use super::file_system::FileSystem;

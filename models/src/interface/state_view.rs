@@ -4,8 +4,8 @@ use std::hash::Hash;
 use std::ops::{Deref, DerefMut};
 
 use serde_json::{Map, Value};
-use sim_core::__private::StateSnapshot;
 use sim_core::Disk;
+use sim_core::observers::recording::StateSnapshot;
 
 use crate::interface::facts::Fact;
 use crate::interface::{DiskView, Model, ObservedAt};
@@ -54,7 +54,7 @@ impl<'a> StateView<'a> {
         self.moment
     }
 
-    /// Shows a [fact](crate::facts) in the diagram of the player's lecture view.
+    /// Shows a [fact](crate::interface::facts) in the diagram of the player's lecture view.
     pub fn show<F: Fact>(&mut self, fact: &F) {
         let add = |fields: &mut StateSnapshot| {
             if let Ok(json) = serde_json::to_string(fact) {
@@ -136,7 +136,7 @@ impl DerefMut for StateView<'_> {
 #[cfg(test)]
 mod tests {
     use serde_json::json;
-    use sim_core::__private::StateSnapshot;
+    use sim_core::observers::recording::StateSnapshot;
 
     use super::StateView;
 

@@ -4,7 +4,7 @@
 use std::hash::Hash;
 use std::ops::ControlFlow;
 
-use sim_core::__private::content_hash;
+use sim_core::env::fingerprint::content_hash;
 use sim_core::{Involved, Peer, Time, Violation};
 
 use crate::kit::DenseMap;

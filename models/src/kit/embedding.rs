@@ -1,6 +1,6 @@
 //! Runs one node inside another. The inner node's effects go to a buffer, and its host decides which of them take place.
 
-use sim_core::__private::Effect;
+use sim_core::nodes::Effect;
 use sim_core::{Context, Peer};
 
 /// The outer node's side of an [`Embedding`].

@@ -4,7 +4,7 @@
 //! Each key can be a register, list, counter, set, queue or stack, and transactions can span keys. Locks and service
 //! calls are rejected. Sessions never expire.
 
-use sim_core::__private::IntMap;
+use sim_core::collections::int_map::IntMap;
 use sim_core::{Answer, Call, Key, MicroOp, Operation, Value};
 
 use super::Command;

@@ -27,7 +27,7 @@ pub(crate) mod replicated_log;
 mod sync_queue;
 pub(crate) mod tcp;
 mod voters;
-pub(crate) mod wal;
+pub mod wal;
 
 pub use command::Command;
 pub(crate) use dense_map::DenseMap;

@@ -4,7 +4,7 @@
 //! The model sees an ordinary cluster. Each node of that cluster is a guest with a [`Seat`] in the graph. Only brokers
 //! have a disk. The host drops the roles that other guests report, and `Context::exit` ends only the guest.
 
-use sim_core::__private::StateSnapshot;
+use sim_core::observers::recording::StateSnapshot;
 use sim_core::{Context, Key, Node, Operation, Value};
 
 use super::redelivery::Redelivery;

@@ -2,6 +2,6 @@
 
 pub(crate) mod hosted;
 mod knobs;
-pub(crate) mod log;
-pub(crate) mod queue;
+pub mod log;
+pub mod queue;
 pub(crate) mod redelivery;

@@ -1,8 +1,8 @@
 //! The rule for a message whose delivery has failed: deliver it again after a backoff, or give it up as a dead letter.
 //! Topics, task queues and the consumers of logs all follow it.
 
-use sim_core::__private::Backoff;
-use sim_core::__private::policy::RetryConfig;
+use sim_core::policy::backoff::Backoff;
+use sim_core::policy::retry::RetryConfig;
 use sim_core::{Rng, SimDuration};
 
 /// Limit and backoff of redeliveries.

@@ -15,17 +15,20 @@
 //! | `runtime` | the state and behaviour of each role |
 //! | `node` | the engine's node, which passes each event to a role |
 
-pub(crate) mod messages;
-pub(crate) mod node;
+pub mod messages;
+pub mod node;
 pub(crate) mod plan;
-pub(crate) mod policy;
-pub(crate) mod runtime;
-pub(crate) mod settings;
+pub mod policy;
+pub mod runtime;
+pub mod settings;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sim_core::__private::{AnyMessage, AnyNode, ClientConfig, Contract, Fact, content_hash};
+use sim_core::clients::ClientConfig;
+use sim_core::engine::nodes::any_node::{AnyMessage, AnyNode};
+use sim_core::env::fingerprint::content_hash;
+use sim_core::records::audit::{Contract, Fact};
 use sim_core::{NetworkConfig, NodeGroup, Peer, RoleClass, SimDuration, Terminology, Time, TraceSpan};
 
 use crate::interface::capabilities::{

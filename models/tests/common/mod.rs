@@ -6,16 +6,18 @@ pub mod stage;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use checks::__private::linearizability::Model;
-use checks::Options;
+use checks::consistency::linearizability::{Model, Options};
 use checks::verdict::Verdict;
-use models::__private::{RaftConfig, RaftNode};
-use models::{Cluster, Model as _, Raft};
-use sim_core::__private::clients::RetryConfig;
-use sim_core::__private::{
-    AnyConfig, AnyNode, Backoff, ClientConfig, Fault, FaultSpec, KeyDistribution, OperationKind, Record,
-    Trigger, Values, WorldConfig,
-};
+use models::consensus::raft::{Raft, RaftConfig, RaftNode};
+use models::interface::{Cluster, Model as _};
+use sim_core::clients::ClientConfig;
+use sim_core::clients::retry::RetryConfig;
+use sim_core::clients::workload::{KeyDistribution, OperationKind, Values};
+use sim_core::engine::WorldConfig;
+use sim_core::engine::nodes::any_node::{AnyConfig, AnyNode};
+use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::policy::backoff::Backoff;
+use sim_core::records::Record;
 use sim_core::{
     ClockConfig, Crash, DiskConfig, Distribution, LinkConfig, Load, PartitionShape, ProcessorConfig, Rate,
     Ratio, SimDuration, Target, Time, WorkloadConfig, World,
@@ -153,7 +155,7 @@ pub fn run(mut config: Config) -> Record {
 /// Returns a description of the linearizability violation in `record`, if there is one.
 pub fn not_linearizable(record: &Record) -> Option<String> {
     let options = Options { configurations_max: 200_000, ..Options::default() };
-    match checks::__private::linearizability::check(&record.history, Model::KeyValue, &options) {
+    match checks::consistency::linearizability::check(&record.history, Model::KeyValue, &options) {
         Verdict::Fail(witness) => Some(format!("{}: {:#?}", witness.headline, witness.story)),
         Verdict::Pass | Verdict::Unknown(_) => None,
     }

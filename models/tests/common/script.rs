@@ -22,10 +22,11 @@ use std::fmt::Write as _;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use models::__private::raft::{Message, Timer};
-use models::__private::{Invariants, RaftConfig, RaftNode, ServerStep};
-use models::Raft;
-use sim_core::__private::{Effect, Effects, NodeHarness};
+use models::consensus::raft::invariants::ServerStep;
+use models::consensus::raft::message::{Message, Timer};
+use models::consensus::raft::{Invariants, Raft, RaftConfig, RaftNode};
+use sim_core::nodes::Effect;
+use sim_core::nodes::test_harness::{Effects, NodeHarness};
 use sim_core::{
     Call, Clock, Key, Operation, Peer, Reply, Request, RequestId, SimDuration, SyncId, SyncResult, Time,
     Value, Violation,
@@ -185,7 +186,7 @@ impl Stage {
             ("show", []) => self.show(),
             ("view", [node]) => {
                 let lone = &self.nodes[peer(node).index()];
-                let moment = models::ObservedAt { at: lone.now(), clock: Clock::default() };
+                let moment = models::interface::ObservedAt { at: lone.now(), clock: Clock::default() };
                 let view = lone.node().map(|node| node.view(&moment));
                 self.out.push_str(&view.unwrap_or_else(|| "  down\n".into()));
             }

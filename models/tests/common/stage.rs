@@ -3,8 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use models::{Cluster, Model};
-use sim_core::__private::{Effect, Effects, NodeHarness};
+use models::interface::{Cluster, Model};
+use sim_core::nodes::Effect;
+use sim_core::nodes::test_harness::{Effects, NodeHarness};
 use sim_core::{
     Call, ClockConfig, DiskConfig, Key, Node, NodeGroup, Operation, Peer, ProcessorConfig, Reply, Request,
     RequestId, SimDuration, SyncResult, Token, Value,

@@ -1,8 +1,7 @@
 //! Raft tests over many seeds, for release builds: `cargo test --release -p squall-models --test all raft::bulk --
 //! --ignored --nocapture`.
 
-use models::__private::raft::Reads;
-use models::Raft;
+use models::consensus::raft::{Raft, Reads};
 use sim_core::SimDuration;
 
 use crate::common::{Sum, chaos, clients, cluster, run};

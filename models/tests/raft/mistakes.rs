@@ -1,8 +1,7 @@
 //! Tests that random faults expose each deliberate Raft bug through the property it violates. Bugs that random faults
 //! rarely trigger are tested by scripts instead: `figure_8_by_counting`, `forgotten_vote`, `early_change`.
 
-use models::__private::raft::Bug;
-use models::Raft;
+use models::consensus::raft::{Bug, Raft};
 
 use crate::common::{chaos, cluster, run};
 
@@ -39,7 +38,7 @@ fn each_is_found_by_its_property() {
 #[test]
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn what_is_answered_before_it_is_durable_is_lost() {
-    let unsynced = models::__private::Persistence::Unsynced;
+    let unsynced = models::consensus::raft::Persistence::Unsynced;
     let broken = (0..60).filter(|seed| {
         let raft = Raft { persistence: unsynced, pre_vote: false, ..Raft::default() };
         let mut config = cluster(raft, 3, *seed, chaos());

@@ -1,10 +1,9 @@
 //! Tests of Raft under random faults. Over many seeds, invariants must hold, histories must be linearizable, the
 //! cluster must recover, and expected events must occur. Deliberate bugs must be detected.
 
-use models::__private::raft::Reads;
-use models::__private::{Action, Admin, MembershipChange, Persistence, Snapshots};
-use models::Raft;
-use sim_core::__private::{Fault, FaultSpec, OperationKind, Trigger};
+use models::consensus::raft::{Action, Admin, MembershipChange, Persistence, Raft, Reads, Snapshots};
+use sim_core::clients::workload::OperationKind;
+use sim_core::faults::{Fault, FaultSpec, Trigger};
 use sim_core::{Crash, PartitionShape, Routing, SimDuration, Target};
 
 use crate::common::{Config, Sum, chaos, clients, cluster, network_chaos, not_linearizable, run};

@@ -4,9 +4,12 @@
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
-use models::__private::ServiceNode;
-use models::__private::services::Message;
-use sim_core::__private::{Effect, Layer, NodeInput, SimEvent, Step};
+use models::services::messages::Message;
+use models::services::node::ServiceNode;
+use sim_core::engine::nodes::dispatch::NodeInput;
+use sim_core::engine::observer::{SimEvent, Step};
+use sim_core::nodes::Effect;
+use sim_core::policy::Layer;
 use sim_core::{Distribution, Fingerprint, Observer, SimDuration, Time, Violation};
 
 use crate::services::{Run, even, mark, success, total};
@@ -16,7 +19,7 @@ use crate::services::{Run, even, mark, success, total};
 struct Told(BTreeMap<usize, Vec<Option<u64>>>);
 
 impl Observer<ServiceNode> for Told {
-    fn on_engine_event(
+    fn before(
         &mut self,
         _: Time,
         _: Fingerprint,
@@ -138,7 +141,7 @@ fn a_call_ends_with_the_deadline_and_no_other_follows() {
 struct Stops(Vec<Time>);
 
 impl Observer<ServiceNode> for Stops {
-    fn on_engine_step(&mut self, step: &Step<'_, ServiceNode>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, ServiceNode>) -> ControlFlow<Violation> {
         let stops = step.effects.iter().filter(|effect| matches!(effect, Effect::Mark("stopped")));
         self.0.extend(stops.map(|_| step.at));
         ControlFlow::Continue(())

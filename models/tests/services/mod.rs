@@ -10,13 +10,19 @@ mod rollouts;
 mod scaling;
 mod tails;
 
-use models::__private::ServiceNode;
-use models::{Cluster, Model, Service};
-use sim_core::__private::clients::RetryConfig;
-use sim_core::__private::{
-    Arrivals, Backoff, ClientConfig, FaultSpec, KeyDistribution, Layer, LinkRngScope, OperationKind, Record,
-    Values, WorldConfig,
-};
+use models::interface::{Cluster, Model};
+use models::services::Service;
+use models::services::node::ServiceNode;
+use sim_core::clients::ClientConfig;
+use sim_core::clients::load::Arrivals;
+use sim_core::clients::retry::RetryConfig;
+use sim_core::clients::workload::{KeyDistribution, OperationKind, Values};
+use sim_core::engine::WorldConfig;
+use sim_core::env::network::LinkRngScope;
+use sim_core::faults::FaultSpec;
+use sim_core::policy::Layer;
+use sim_core::policy::backoff::Backoff;
+use sim_core::records::Record;
 use sim_core::{
     ClockConfig, DiskConfig, Distribution, LinkConfig, Load, NetworkConfig, Observer, ProcessorConfig, Rate,
     Routing, Schedule, SimDuration, Time, WorkloadConfig, World,

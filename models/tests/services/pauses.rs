@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
-use models::__private::ServiceNode;
-use models::__private::services::Message;
-use sim_core::__private::{Effect, Record, Step};
+use models::services::messages::Message;
+use models::services::node::ServiceNode;
+use sim_core::engine::observer::Step;
+use sim_core::nodes::Effect;
+use sim_core::records::Record;
 use sim_core::{Distribution, Node, Observer, Peer, SimDuration, Time, Violation};
 
 use crate::services::{Run, even, mark};
@@ -15,7 +17,7 @@ use crate::services::{Run, even, mark};
 struct Said(Vec<(Time, &'static str)>);
 
 impl Observer<ServiceNode> for Said {
-    fn on_engine_step(&mut self, step: &Step<'_, ServiceNode>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, ServiceNode>) -> ControlFlow<Violation> {
         for effect in step.effects.iter().filter(|_| step.node == Peer::node(1)) {
             match effect {
                 Effect::Send { message: Message::Return { outcome, .. }, .. } => {

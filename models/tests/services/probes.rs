@@ -4,9 +4,12 @@
 
 use std::ops::ControlFlow;
 
-use models::__private::ServiceNode;
-use models::Model;
-use sim_core::__private::{Effect, FaultSpec, PlannedFault, Record, Step};
+use models::interface::Model;
+use models::services::node::ServiceNode;
+use sim_core::engine::observer::Step;
+use sim_core::faults::{FaultSpec, PlannedFault};
+use sim_core::nodes::Effect;
+use sim_core::records::Record;
 use sim_core::{Distribution, Observer, Peer, SimDuration, Violation};
 
 use crate::services::{Run, cluster, even, graph, mark, success};
@@ -28,7 +31,7 @@ const MARKS: [&str; 9] = [
 ];
 
 impl Observer<ServiceNode> for Life {
-    fn on_engine_step(&mut self, step: &Step<'_, ServiceNode>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, ServiceNode>) -> ControlFlow<Violation> {
         for effect in step.effects.iter().filter(|_| step.node == Peer::node(1)) {
             if let Effect::Mark(mark) = effect
                 && MARKS.contains(mark)

@@ -1,6 +1,7 @@
 //! Tests of service instances against queueing theory, and of fan-out against probability formulas.
 
-use sim_core::__private::{FaultSpec, PlannedFault, Record};
+use sim_core::faults::{FaultSpec, PlannedFault};
+use sim_core::records::Record;
 use sim_core::{Distribution, SimDuration};
 
 use crate::services::{Run, close, even, latencies, mark, mean, poisson, quantile};

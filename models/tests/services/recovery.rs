@@ -1,7 +1,8 @@
 //! Tests of how circuit breakers, outlier ejection and panic thresholds affect a service's recovery from a fault.
 
-use models::__private::Balancer;
-use sim_core::__private::{FaultSpec, Outcome, PlannedFault};
+use models::services::runtime::caller::balancer::Balancer;
+use sim_core::faults::{FaultSpec, PlannedFault};
+use sim_core::policy::Outcome;
 use sim_core::{Distribution, Rng, SimDuration, Time};
 
 use crate::services::{Run, poisson, success};

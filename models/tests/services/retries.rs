@@ -1,6 +1,6 @@
 //! Tests of retry policies against published experiments.
 
-use sim_core::__private::{Fault, FaultSpec, Trigger};
+use sim_core::faults::{Fault, FaultSpec, Trigger};
 use sim_core::{Crash, Distribution, Routing, SimDuration, Target};
 
 use crate::services::{Run, close, mark, poisson, success, total};

@@ -3,8 +3,11 @@
 
 use std::ops::ControlFlow;
 
-use models::__private::ServiceNode;
-use sim_core::__private::{Effect, FaultSpec, PlannedFault, Record, Step};
+use models::services::node::ServiceNode;
+use sim_core::engine::observer::Step;
+use sim_core::faults::{FaultSpec, PlannedFault};
+use sim_core::nodes::Effect;
+use sim_core::records::Record;
 use sim_core::{Distribution, Observer, SimDuration, Violation};
 
 use crate::services::{Run, even, graph, mark, success};
@@ -17,7 +20,7 @@ struct Seen {
 }
 
 impl Observer<ServiceNode> for Seen {
-    fn on_engine_step(&mut self, step: &Step<'_, ServiceNode>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, ServiceNode>) -> ControlFlow<Violation> {
         for effect in step.effects {
             let Effect::Mark(mark) = effect else { continue };
             let change = match *mark {
@@ -170,7 +173,7 @@ fn a_flag_is_on_for_a_share_of_the_users() {
 
 #[test]
 fn what_makes_no_sense_is_refused() {
-    use models::Model;
+    use models::interface::Model;
     let check = |settings: &str, expected: &str| {
         let service = graph(&format!(
             "(users: (calls: [(to: \"api\")]), services: {{ \"api\": (workers: 1, steps: [], {settings}) }})"

@@ -1,6 +1,7 @@
 //! Tests of autoscaling against the Kubernetes documentation: instance counts over time, and which calls succeed.
 
-use sim_core::__private::{FaultSpec, PlannedFault, Record};
+use sim_core::faults::{FaultSpec, PlannedFault};
+use sim_core::records::Record;
 use sim_core::{Distribution, Load, SimDuration};
 
 use crate::services::{Run, even, latencies};

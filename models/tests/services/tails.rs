@@ -2,9 +2,11 @@
 
 use std::ops::ControlFlow;
 
-use models::__private::ServiceNode;
-use models::__private::services::Message;
-use sim_core::__private::{Effect, Record, Step};
+use models::services::messages::Message;
+use models::services::node::ServiceNode;
+use sim_core::engine::observer::Step;
+use sim_core::nodes::Effect;
+use sim_core::records::Record;
 use sim_core::{Distribution, Observer, Peer, SimDuration, Time, Violation};
 
 use crate::services::{Run, close, even, latencies, mark, mean, poisson, quantile, total};
@@ -157,7 +159,7 @@ impl Stood {
 }
 
 impl Observer<ServiceNode> for Stood {
-    fn on_engine_step(&mut self, step: &Step<'_, ServiceNode>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, ServiceNode>) -> ControlFlow<Violation> {
         for effect in step.effects {
             match effect {
                 Effect::Mark("pause") => self.from.push((step.node, step.at)),

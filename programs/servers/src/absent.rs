@@ -1,6 +1,6 @@
 //! Stands in for `run` on platforms without the supervisor. No scenario of servers is admitted there.
 
-use sim_core::__private::Unready;
+use sim_core::records::Unready;
 use sim_core::{Context, Node, Peer, Time, Violation};
 
 use crate::config::Servers;
@@ -40,7 +40,7 @@ impl Host {
         match *self {}
     }
 
-    pub(crate) fn show(&self, _: &mut models::StateView<'_>) {
+    pub(crate) fn show(&self, _: &mut models::interface::StateView<'_>) {
         match *self {}
     }
 }

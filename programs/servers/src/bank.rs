@@ -1,9 +1,10 @@
 //! Jepsen's bank workload: transfers between accounts, whose total every read must show.
 
-use checks::__private::{Bounds, Check, Finished, QueryArgs};
+use checks::properties::custom::{Check, Finished};
+use checks::query::{Bounds, QueryArgs};
 use checks::verdict::{self, DetailedVerdict};
 use serde::{Deserialize, Serialize};
-use sim_core::__private::Refiner;
+use sim_core::clients::Refiner;
 use sim_core::{Call, Describe, Entry, Operation, Rng, Value};
 
 pub(crate) const ACCOUNTS: i64 = 8;
@@ -22,8 +23,11 @@ impl Check for Bank {
 
     fn judge(&self, run: &Finished<'_>) -> DetailedVerdict {
         let bounds = Bounds { total: Some(ACCOUNTS * BALANCE), negative: true, ..Bounds::default() };
-        let verdict =
-            programs::ask(run.record, &QueryArgs { model: "bank", bounds, ..QueryArgs::default() }, |_| {});
+        let verdict = programs::checks::ask(
+            run.record,
+            &QueryArgs { model: "bank", bounds, ..QueryArgs::default() },
+            |_| {},
+        );
         verdict::with_detail(verdict, &format!("every read has the total {}", ACCOUNTS * BALANCE))
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::Refiner;
+use sim_core::clients::Refiner;
 use sim_core::{Call, Entry, Key, MicroOp, Operation, Rng};
 
 use crate::config::{ServerWorkload, Servers};

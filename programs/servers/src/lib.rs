@@ -7,15 +7,15 @@
     expect(dead_code, unused_imports, reason = "this platform reads the settings, but runs no server")
 )]
 
-mod antithesis;
-mod bank;
-mod config;
+pub mod antithesis;
+pub mod bank;
+pub mod config;
 mod keys;
-mod lookup;
+pub mod lookup;
 mod model;
 mod operation;
-mod outside;
-mod plan;
+pub mod outside;
+pub mod plan;
 #[cfg_attr(
     not(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64"))),
     path = "absent.rs"
@@ -23,20 +23,4 @@ mod plan;
 mod run;
 mod template;
 
-#[doc(hidden)]
-pub use crate::{
-    antithesis::{Assertions, Commands},
-    bank::Bank,
-    config::Servers,
-};
-
-/// The parts that the import of Compose files shares.
-#[doc(hidden)]
-pub mod __private {
-    pub use supervisor::is_program;
-
-    pub use crate::config::recipes::{RECIPES, Recipe};
-    pub use crate::lookup::command;
-    pub use crate::outside::{DOTENV, env_file, environment, interpolation};
-    pub use crate::plan::Installed;
-}
+pub use supervisor::is_program;

@@ -3,14 +3,22 @@
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use models::__private::external::Unfinished;
-use models::__private::{
-    Capabilities, ClientRules, External, FaultWarnings, LiveNodes, Probes, ReadinessProbe, TotalsProbe,
+use models::interface::capabilities::{
+    Capabilities, ClientRules, FaultWarnings, LiveNodes, Probes, ReadinessProbe, TotalsProbe,
 };
-use models::{Cluster, Delays, Knob, Model, NodeState, StateView};
-use programs::__private::{Breach, CRASH, Reports, consent};
-use programs::{MaelstromWorkload, Program};
-use sim_core::__private::{AnyConfig, ClientConfig, Fault, MethodNames, Record, Refiner, Step, Unready};
+use models::interface::external::{External, Unfinished};
+use models::interface::{Cluster, Delays, Knob, Model, NodeState, StateView};
+use programs::config::Program;
+use programs::consent;
+use programs::diagnosis::CRASH;
+use programs::state::{Breach, Reports};
+use programs::workload::MaelstromWorkload;
+use sim_core::clients::{ClientConfig, Refiner};
+use sim_core::engine::nodes::any_node::AnyConfig;
+use sim_core::engine::observer::Step;
+use sim_core::faults::Fault;
+use sim_core::records::terminology::MethodNames;
+use sim_core::records::{Record, Unready};
 use sim_core::{Call, ConfigError, Involved, NodeGroup, Observer, SimDuration, Time, Value, Violation};
 
 use crate::antithesis::{self, template::Template};
@@ -33,7 +41,7 @@ impl Observer<Host> for Watchdog {
         self.0.clone()
     }
 
-    fn on_engine_step(&mut self, step: &Step<'_, Host>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, Host>) -> ControlFlow<Violation> {
         let Some(host) = step.states.get(step.node) else { return ControlFlow::Continue(()) };
         self.0 = host.violated_entry().map(|entry| Involved::new([step.node], [entry]));
         host.violation(step.at).map_or(ControlFlow::Continue(()), ControlFlow::Break)
@@ -167,7 +175,7 @@ impl TotalsProbe<Host> for Servers {
         let reason = hosts.iter().find_map(|host| host.total_failure());
         let has_ended = hosts.iter().all(|host| host.violation(Time::ZERO).is_none());
         let of_tests = hosts.first().map(|host| host.marks_of_tests(has_ended)).unwrap_or_default();
-        let no_success = reason.map(|reason| programs::intern(&format!("no success: {reason}")));
+        let no_success = reason.map(|reason| programs::message::intern(&format!("no success: {reason}")));
         let of_states = hosts.first().map(|host| host.marks_of_states()).unwrap_or_default();
         no_success.into_iter().chain(of_tests).map(|mark| (mark, 1)).chain(of_states).collect()
     }

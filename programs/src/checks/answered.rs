@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use checks::__private::{Check, Finished};
+use checks::properties::custom::{Check, Finished};
 use checks::verdict::{self, DetailedVerdict};
 use serde::{Deserialize, Serialize};
-use sim_core::__private::{FaultKind, Injection, Record, counted};
+use sim_core::faults::FaultKind;
+use sim_core::records::{Injection, Record};
+use sim_core::types::number::counted;
 use sim_core::{Call, Describe, Entry, Operation, Outcome, Peer, Reason, SimDuration, Time};
 
 use super::final_reads::{RECOVERY, final_from};

@@ -4,10 +4,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use checks::__private::{Check, Finished, QueryArgs};
+use checks::properties::custom::{Check, Finished};
+use checks::query::QueryArgs;
 use checks::verdict::{self, DetailedVerdict, Verdict, Witness};
 use serde::{Deserialize, Serialize};
-use sim_core::__private::{Record, counted};
+use sim_core::records::Record;
+use sim_core::types::number::counted;
 use sim_core::{Call, Describe, Entry, Outcome, Reason, SimDuration, Time, Value};
 
 /// The time that Maelstrom waits before the final reads.
@@ -206,9 +208,10 @@ fn lost_element(record: &Record, value: &Value, element: &Element, read: usize, 
 
 #[cfg(test)]
 mod tests {
-    use checks::__private::{Check, Finished};
-    use checks::{Metrics, Phases};
-    use sim_core::__private::{FaultKind, Injection, Record};
+    use checks::metric::{Metrics, Phases};
+    use checks::properties::custom::{Check, Finished};
+    use sim_core::faults::FaultKind;
+    use sim_core::records::{Injection, Record};
     use sim_core::{Answer, Call, Entry, Operation, Outcome, Reason, Time, Value};
 
     use super::{FinalSum, RECOVERY, SetFull};

@@ -1,10 +1,11 @@
 //! What a program's consistency model allows, but its author would want to know. A run has these as caveats.
 
-use checks::__private::{Check, Finished};
+use checks::properties::custom::{Check, Finished};
 use checks::verdict::{self, DetailedVerdict, Verdict, Witness};
 use serde::{Deserialize, Serialize};
-use sim_core::__private::{Record, counted};
 use sim_core::Describe;
+use sim_core::records::Record;
+use sim_core::types::number::counted;
 
 use super::answered::{Asked, set_up_at, slow_start, undisturbed};
 use super::final_reads::{RECOVERY, final_from};

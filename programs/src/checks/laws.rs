@@ -1,8 +1,8 @@
 //! The laws of the checks of programs, on short histories. `tests/verdicts/check_laws.rs` has those of the other checks.
 
-use checks::__private::{Check, Finished};
-use checks::{Metrics, Phases};
-use sim_core::__private::Record;
+use checks::metric::{Metrics, Phases};
+use checks::properties::custom::{Check, Finished};
+use sim_core::records::Record;
 use sim_core::{
     Answer, Call, Entry, Key, MicroOp, Operation, Outcome, Peer, Reason, SimDuration, Time, Value,
 };

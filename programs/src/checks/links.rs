@@ -1,6 +1,7 @@
 //! Which nodes can reach each other, in each period between two changes of a run's faults.
 
-use sim_core::__private::{Fault, FaultKind, Injection, Record};
+use sim_core::faults::{Fault, FaultKind};
+use sim_core::records::{Injection, Record};
 use sim_core::{Peer, Ratio, Time};
 
 /// A time in which no fault begins or ends.

@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use checks::__private::{Check, Finished};
+use checks::properties::custom::{Check, Finished};
 use checks::verdict::{self, DetailedVerdict};
 use serde::{Deserialize, Serialize};
-use sim_core::__private::{Record, counted};
+use sim_core::records::Record;
+use sim_core::types::number::counted;
 use sim_core::{Call, Describe, Entry, Peer, SimDuration, Time, Value};
 
 use super::answered::nodes;

@@ -1,9 +1,10 @@
 //! The checks of majorities, on short histories of three nodes.
 
-use checks::__private::{Check, Finished};
+use checks::metric::{Metrics, Phases};
+use checks::properties::custom::{Check, Finished};
 use checks::verdict::Verdict;
-use checks::{Metrics, Phases};
-use sim_core::__private::{Fault, FaultKind, FaultParameters, Injection, PartitionGroups, Record};
+use sim_core::faults::{Fault, FaultKind};
+use sim_core::records::{FaultParameters, Injection, PartitionGroups, Record};
 use sim_core::{
     Answer, Call, Entry, Operation, Outcome, PartitionShape, Peer, Reason, SimDuration, Time, Value,
 };

@@ -2,7 +2,7 @@
 
 mod answered;
 mod final_reads;
-mod lapses;
+pub mod lapses;
 #[cfg(test)]
 mod laws;
 mod links;
@@ -12,11 +12,13 @@ mod majority_laws;
 mod offsets;
 mod transactions;
 
-use checks::__private::{Check, Finished, KeyNames, Method, Query, QueryArgs};
+use checks::histories::{Format, KeyNames, Method, ParsedHistory};
+use checks::properties::custom::{Check, Finished};
+use checks::query::{Query, QueryArgs};
 use checks::verdict::{self, DetailedVerdict, Verdict, Witness};
-use checks::{Format, ParsedHistory};
 use serde::{Deserialize, Serialize};
-use sim_core::__private::{Record, counted};
+use sim_core::records::Record;
+use sim_core::types::number::counted;
 use sim_core::{Answer, Call, Describe, Entry, MicroOp, Outcome, Value};
 
 use crate::diagnosis::shortened;

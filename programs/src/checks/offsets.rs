@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use checks::verdict::Witness;
-use sim_core::__private::{FaultKind, Record};
+use sim_core::faults::FaultKind;
+use sim_core::records::Record;
 use sim_core::{Entry, SimDuration, Value};
 
 use super::final_reads::{RECOVERY, recovered_from, server};

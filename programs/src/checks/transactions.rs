@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::slice;
 
 use checks::verdict::Witness;
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{Answer, Call, Entry, Key, MicroOp, Outcome, Value};
 
 use super::final_reads::{RECOVERY, final_from, server};
@@ -149,7 +149,7 @@ pub(super) fn missing_write(record: &Record) -> Option<Witness> {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::Record;
+    use sim_core::records::Record;
     use sim_core::{Answer, Call, Entry, Key, MicroOp, Operation, Outcome, Time, Value};
 
     /// Two concurrent transactions write 1 and 2 to the keys 0 and 1. Then transactions read these keys and values.

@@ -4,7 +4,7 @@
 use std::mem;
 
 use serde_json::{Map, json};
-use sim_core::__private::Unready;
+use sim_core::records::Unready;
 use sim_core::{Request, SimDuration, Time};
 
 use super::{Ctx, Host, Timer};

@@ -10,7 +10,7 @@ use std::cell::RefCell;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{LazyLock, PoisonError, RwLock, RwLockReadGuard};
 
-use sim_core::__private::log_matches;
+use sim_core::faults::log_matches;
 
 use crate::diagnosis::shortened;
 use mask::Mask;

@@ -1,7 +1,7 @@
 //! Parses the line in which a node reports its state.
 
 use serde_json::{Map, Value as Json};
-use sim_core::__private::nearest;
+use sim_core::types::nearest::nearest;
 
 use crate::diagnosis::shortened;
 

@@ -10,9 +10,9 @@ mod view;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use models::__private::external::FAILED;
+use models::interface::external::FAILED;
 use serde_json::Value as Json;
-use sim_core::__private::Record;
+use sim_core::records::Record;
 
 use crate::diagnosis::shortened;
 use crate::message::intern;

@@ -1,7 +1,7 @@
 //! Shows a reported state with the fields and facts of a built-in model.
 
-use models::StateView;
-use models::facts::{ReplicatedEntry, ReplicatedLog};
+use models::interface::StateView;
+use models::interface::facts::{ReplicatedEntry, ReplicatedLog};
 use serde_json::Value as Json;
 use sim_core::LogEntry;
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use sim_core::__private::Refiner;
+use sim_core::clients::Refiner;
 use sim_core::{Call, Entry, Key, MicroOp, Operation, Outcome, Reason, Rng, Value};
 
 use super::MaelstromWorkload;

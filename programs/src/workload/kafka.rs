@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Value as Json, json};
-use sim_core::__private::OperationKind;
+use sim_core::clients::workload::OperationKind;
 use sim_core::{Call, Reply, Value};
 
 use super::exchange::{Exchange, Progress};

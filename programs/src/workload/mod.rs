@@ -7,7 +7,8 @@ pub(crate) mod kafka;
 mod keys;
 
 use serde::{Deserialize, Serialize};
-use sim_core::__private::{MethodNames, OperationKind, Values};
+use sim_core::clients::workload::{OperationKind, Values};
+use sim_core::records::terminology::MethodNames;
 use sim_core::{Call, Describe, MicroOp, WorkloadConfig};
 
 use kafka::Method;

@@ -23,7 +23,6 @@ pub fn virtual_time() -> Result<(), Unavailable> {
 }
 
 /// Returns a warning if programs in virtual time can still read the real time.
-#[doc(hidden)]
 #[must_use]
 pub fn leak() -> Option<&'static str> {
     (virtual_time().is_ok() && traced::has_real_counter()).then_some(

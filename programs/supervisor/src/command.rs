@@ -8,7 +8,6 @@ pub const COMMANDS: &str = "/squall-bin";
 
 /// A program and everything that determines its behaviour, except its input.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Command {
     /// The absolute path of a binary or of a script. `/bin/sh` runs a script without a `#!` line.
     pub program: PathBuf,
@@ -25,13 +24,10 @@ pub struct Command {
     /// The resources that the program may use.
     pub limits: Limits,
     /// Folders in which the program finds commands, after those of Squall's own `PATH`.
-    #[doc(hidden)]
     pub path: Vec<PathBuf>,
     /// Whether a write to standard error is a scheduling point.
-    #[doc(hidden)]
     pub switches_at_logs: bool,
     /// The folders whose files [`Step::opened`](crate::Step::opened) lists.
-    #[doc(hidden)]
     pub sources: Vec<PathBuf>,
 }
 
@@ -68,7 +64,6 @@ impl Command {
 
 impl Limits {
     /// A program may compile itself when it starts, for which Maelstrom gives it 10 s on all processors.
-    #[doc(hidden)]
     pub const START_FACTOR: u32 = 10;
 }
 

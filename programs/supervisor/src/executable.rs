@@ -10,7 +10,6 @@ use crate::{environment, windows};
 
 /// The reason why a program did not start.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum SpawnError {
     /// The program does not exist.
     #[error("{} does not exist", .0.display())]

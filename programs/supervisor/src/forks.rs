@@ -18,7 +18,6 @@ static COUNT: AtomicUsize = AtomicUsize::new(0);
 /// `fork` must return only after the child has shown a sign of life or has ended, because
 /// [`spawn`](std::process::Command::spawn) returns before the child closes its copies. It must not use a
 /// [`Process`](crate::Process).
-#[doc(hidden)]
 pub fn forking<T>(fork: impl FnOnce() -> T) -> T {
     let _shared = FORKS.read();
     COUNT.fetch_add(1, SeqCst);

@@ -24,22 +24,16 @@ mod usage;
 mod wall_clock;
 mod windows;
 
-#[doc(hidden)]
 pub use availability::leak;
 pub use availability::{Unavailable, virtual_time};
-#[doc(hidden)]
 pub use command::COMMANDS;
 pub use command::{Command, Limits};
 pub use executable::SpawnError;
-#[doc(hidden)]
 pub use executable::is_program;
 pub use forks::forking;
-#[doc(hidden)]
 pub use inputs::{Input, changed_inputs, environment_stamp, inputs_after, inputs_are_known};
-#[doc(hidden)]
 pub use inspection::{Connection, CoreWriter, Inspection, Stopped, Visitor};
 pub use process::Process;
-#[doc(hidden)]
 pub use shims::{behind, in_path, program_at};
 pub use step::{Clocks, End, Step};
 #[cfg(all(
@@ -47,7 +41,6 @@ pub use step::{Clocks, End, Step};
     target_env = "gnu",
     any(target_arch = "x86_64", target_arch = "aarch64")
 ))]
-#[doc(hidden)]
 pub use traced::{
     Cause, Damage, Damaged, FileSystem, Image, Loss, Lost, Machine, Mount, MountSource, PowerLoss, Stalled,
     SyncOutcome, Ticket,

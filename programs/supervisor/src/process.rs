@@ -50,7 +50,6 @@ impl Process {
     }
 
     /// Looks into the program. This has no effect on the wall clock.
-    #[doc(hidden)]
     pub fn inspect(&mut self, inspection: Inspection) {
         if let Mode::Traced(program) = &mut self.0 {
             program.inspect(inspection);
@@ -67,7 +66,6 @@ impl Process {
 }
 
 #[cfg(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64")))]
-#[doc(hidden)]
 impl Process {
     /// Starts a program in virtual time that uses the network and the disk of `machine`. With `may_detach`, it goes
     /// on in a child when its first process exits with status 0, as a daemon does.

@@ -11,7 +11,6 @@ pub struct Clocks {
 
 /// The result of running a program until every thread waits.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Step {
     /// The bytes written to standard output, which may end within a line.
     pub stdout: Vec<u8>,
@@ -22,13 +21,10 @@ pub struct Step {
     /// Set once the program has ended. Later steps repeat it.
     pub end: Option<End>,
     /// The calls that Linux has and the supervisor has refused, each the first time.
-    #[doc(hidden)]
     pub refused: Vec<String>,
     /// The paths below [`Command::sources`](crate::Command::sources) that it has tried to read or has executed.
-    #[doc(hidden)]
     pub opened: Vec<std::path::PathBuf>,
     /// The image that ran last, or that crashed. Each `fork` and each `execve` makes an image with the next number.
-    #[doc(hidden)]
     pub image: Option<u32>,
 }
 

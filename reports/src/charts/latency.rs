@@ -5,8 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use checks::__private::outcomes;
-use sim_core::__private::Record;
+use checks::metric::availability::in_flight::outcomes;
+use sim_core::records::Record;
 
 use crate::data::Run;
 use crate::draw::axis::Axis;
@@ -104,7 +104,7 @@ fn percentile(sorted: &[u64], share: f64) -> Option<u64> {
     if n * (1.0 - share) < 0.999 && share > 0.5 {
         return None;
     }
-    checks::__private::summary::percentile(sorted, share)
+    checks::stats::summary::percentile(sorted, share)
 }
 
 /// Returns the curve's points, downsampled to even steps on the percentile axis.

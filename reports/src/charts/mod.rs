@@ -2,19 +2,19 @@
 
 pub(crate) mod cycle;
 pub(crate) mod frames;
-pub(crate) mod gossip;
+pub mod gossip;
 pub(crate) mod latency;
 pub(crate) mod percentiles;
 pub(crate) mod replicas;
 mod role_counts;
 #[cfg(feature = "pictures")]
-pub(crate) mod run_charts;
+pub mod run_charts;
 pub(crate) mod services;
 pub(crate) mod staleness;
-pub(crate) mod studies;
+pub mod studies;
 mod subscriptions;
 pub(crate) mod throughput;
-pub(crate) mod timeline;
+pub mod timeline;
 pub(crate) mod visibility;
 pub(crate) mod witness;
 

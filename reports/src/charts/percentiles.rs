@@ -3,7 +3,7 @@
 //! The y axis is logarithmic if the values span more than a factor of 20, because a linear axis would flatten all but
 //! the peaks. `throughput.svg` shows the operations that did not succeed.
 
-use checks::__private::graph_stats;
+use checks::metric::services::graph_stats;
 
 use crate::charts::frames::time_series::{ChartOptions, Line, over_time, over_time_with_axis};
 use crate::data::Run;

@@ -5,8 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::Record;
 use sim_core::Measure;
+use sim_core::records::Record;
 
 use crate::charts::frames::time_series::{ChartOptions, Line, highest, over_time};
 use crate::data::Run;

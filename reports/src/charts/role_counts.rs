@@ -1,6 +1,6 @@
 //! Stacked chart of the number of nodes in each role over time, for clusters too large to show a lane per node.
 
-use sim_core::__private::Roles;
+use sim_core::records::terminology::Roles;
 
 use crate::charts::frames::fault_strip::IsolatedNodes;
 use crate::charts::frames::lanes::{paused_swatch, role_key};

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use checks::__private::staleness::measure;
+use checks::consistency::weak::staleness::measure;
 use sim_core::{Call, Value};
 
 use crate::charts::frames::time_series::{ChartOptions, Line, over_time};

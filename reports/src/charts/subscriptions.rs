@@ -1,7 +1,6 @@
 //! Charts each subscription of a topic, a log or a task queue over time: its lag, and the time from publish to done.
 
-use checks::__private::progress::percentile;
-use checks::__private::{Progress, subscriptions};
+use checks::metric::messaging::progress::{Progress, percentile, subscriptions};
 
 use crate::charts::frames::time_series::{ChartOptions, Line, highest, over_time};
 use crate::data::Run;

@@ -3,8 +3,8 @@
 //! Failed and unknown operations get their own panel and scale, because 100 failures/s are invisible next to 10,000
 //! successes/s. Counts are per time bin, without smoothing.
 
-use checks::__private::outcomes;
-use sim_core::__private::Record;
+use checks::metric::availability::in_flight::outcomes;
+use sim_core::records::Record;
 
 use crate::charts::frames::fault_strip::FaultStrip;
 use crate::data::Run;

@@ -3,8 +3,9 @@
 //!
 //! In large clusters only the busiest nodes get lanes, and a stacked chart counts all nodes by role.
 
-use checks::__private::outcomes;
-use sim_core::__private::{FaultKind, Roles};
+use checks::metric::availability::in_flight::outcomes;
+use sim_core::faults::FaultKind;
+use sim_core::records::terminology::Roles;
 
 use crate::charts::frames::fault_strip::{FaultStrip, IsolatedNodes, fault_end_ns, isolated_nodes};
 use crate::charts::frames::lanes::{LanePainter, isolated_swatch, paused_swatch, role_key};

@@ -1,8 +1,9 @@
 //! Input data for the report of a paired comparison, in which all candidates run with the same seeds.
 
-use checks::__private::summary::percentile;
-use checks::__private::{Better, is_per_client};
-use sim_core::__private::difference_with_interval;
+use checks::metric::descriptor::Better;
+use checks::metric::is_per_client;
+use checks::stats::summary::percentile;
+use sim_core::types::number::difference_with_interval;
 
 use crate::data::phases::PhaseTable;
 use crate::draw::number::{percent, short, unit_of, unit_suffix, whole};

@@ -1,7 +1,7 @@
 //! The course of latency and availability in one run of each candidate of a comparison.
 
-use sim_core::__private::Record;
 use sim_core::Entry;
+use sim_core::records::Record;
 
 const WINDOWS_MAX: usize = 60;
 /// The mean number of operations that a window needs.
@@ -30,8 +30,12 @@ impl Course {
     #[must_use]
     pub fn of(label: &str, record: &Record) -> Option<Course> {
         // An operation that the end of the run cut off has not failed.
-        let entries: Vec<&Entry> =
-            record.history.entries.iter().filter(|entry| !checks::__private::is_open(entry)).collect();
+        let entries: Vec<&Entry> = record
+            .history
+            .entries
+            .iter()
+            .filter(|entry| !checks::metric::availability::in_flight::is_open(entry))
+            .collect();
         let end = record.history.entries.iter().map(|entry| entry.invoked.0).max()? + 1;
         let count = (entries.len() / OPERATIONS_MIN).clamp(1, WINDOWS_MAX);
         let width = end.div_ceil(count as u64);

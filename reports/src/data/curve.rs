@@ -1,6 +1,6 @@
 //! A metric over the values of a setting, with the scales that its chart and its plot in a terminal share.
 
-use checks::__private::metric::is_share;
+use checks::metric::is_share;
 
 use crate::data::estimate::{Estimate, MetricUnit};
 

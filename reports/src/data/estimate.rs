@@ -1,7 +1,9 @@
 //! The mean of a metric over some runs, and its text in a unit that people read easily.
 
-use checks::__private::{FailureRate, Proportion, metric};
-use sim_core::__private::{mean_with_interval, rounded_to};
+use checks::metric;
+use checks::metric::failure_rate::FailureRate;
+use checks::stats::proportion::Proportion;
+use sim_core::types::number::{mean_with_interval, rounded_to};
 
 use crate::draw::number::{unit_of, unit_suffix};
 

@@ -5,8 +5,9 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use checks::__private::{HEARD, first_hearings, suspicions};
-use sim_core::__private::Record;
+use checks::metric::gossip::detection::suspicions;
+use checks::metric::gossip::{HEARD, first_hearings};
+use sim_core::records::Record;
 use sim_core::{Peer, StatusChange, Time};
 
 /// Returns the record's role changes in time order. If there are none, derives them from rumor or failure-detector
@@ -47,7 +48,7 @@ pub fn statuses(record: &Record) -> Cow<'_, [StatusChange]> {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::Record;
+    use sim_core::records::Record;
     use sim_core::{Measure, Peer, Time};
 
     use super::statuses;

@@ -1,6 +1,7 @@
 //! Converts a record's role changes and process events into a gapless sequence of segments (a lane) for each node.
 
-use sim_core::__private::{ProcessEvent, Record, Roles};
+use sim_core::records::terminology::Roles;
+use sim_core::records::{ProcessEvent, Record};
 use sim_core::{Entry, History, Outcome, Reason, Time};
 
 use crate::data::infection_state::statuses;
@@ -236,7 +237,7 @@ pub fn outcome_kind(entry: &Entry) -> OutcomeKind {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::{ProcessChange, ProcessEvent, Record};
+    use sim_core::records::{ProcessChange, ProcessEvent, Record};
     use sim_core::{Peer, StatusChange, Time};
 
     use super::{Lanes, ProcessState};

@@ -3,31 +3,31 @@
 //!
 //! This crate defines these types itself so that it depends only on records and verdicts.
 
-pub(crate) mod capacity;
+pub mod capacity;
 #[cfg(feature = "pictures")]
-pub(crate) mod comparison;
+pub mod comparison;
 #[cfg(feature = "pictures")]
-pub(crate) mod courses;
-pub(crate) mod curve;
-pub(crate) mod estimate;
+pub mod courses;
+pub mod curve;
+pub mod estimate;
 pub(crate) mod infection_state;
 pub(crate) mod lanes;
 pub(crate) mod operations;
 pub(crate) mod partitions;
-pub(crate) mod phases;
-pub(crate) mod service_tables;
+pub mod phases;
+pub mod service_tables;
 #[cfg(feature = "pictures")]
-pub(crate) mod stability;
-pub(crate) mod summary;
+pub mod stability;
+pub mod summary;
 #[cfg(feature = "pictures")]
-pub(crate) mod sweep;
-pub(crate) mod validation;
-pub(crate) mod violation_context;
+pub mod sweep;
+pub mod validation;
+pub mod violation_context;
 pub(crate) mod witness;
 
-use checks::__private::Curve;
+use checks::metric::gossip::infection_curve::Curve;
 use checks::verdict::{Verdict, Witness};
-use sim_core::__private::Record;
+use sim_core::records::Record;
 
 #[cfg(feature = "pictures")]
 use crate::draw::style::{SLIDE_WIDTH, WIDTH};

@@ -3,8 +3,8 @@
 //! An operation with no meaningful completion time (it never completed, or the end of the run cut it off) counts at its
 //! invocation. Operations still in flight at the end are not counted.
 
-use checks::__private::InFlight;
-use sim_core::__private::Record;
+use checks::metric::availability::in_flight::InFlight;
+use sim_core::records::Record;
 use sim_core::{Entry, Time};
 
 use crate::data::lanes::{completion_time, outcome_kind};
@@ -63,7 +63,7 @@ impl Bins {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::Record;
+    use sim_core::records::Record;
 
     use super::Bins;
 

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use sim_core::__private::{Injection, PartitionGroups, Record};
 use sim_core::Peer;
+use sim_core::records::{Injection, PartitionGroups, Record};
 
 /// Returns the fault's end time in nanoseconds, or `end_ns` if the fault never ended.
 #[must_use]
@@ -41,7 +41,8 @@ pub fn isolated_nodes(record: &Record, end_ns: u64) -> Vec<IsolatedNodes> {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::{FaultKind, Injection, PartitionGroups, Record};
+    use sim_core::faults::FaultKind;
+    use sim_core::records::{Injection, PartitionGroups, Record};
     use sim_core::{Peer, Time};
 
     use super::isolated_nodes;

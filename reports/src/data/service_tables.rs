@@ -1,11 +1,12 @@
 //! The tables of subscriptions, pools and locks, which the terminal and the report both show.
 
-use checks::__private::{Progress, ResourceUse, resources, subscriptions};
-use sim_core::__private::{Record, duration, moment, whole};
+use checks::metric::messaging::progress::{Progress, subscriptions};
+use checks::metric::services::resources::{ResourceUse, resources};
+use sim_core::records::Record;
+use sim_core::types::number::{duration, moment, whole};
 
 /// A table whose first column has names. The other columns have figures.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct FigureTable {
     /// The title, in lower case.
     pub title: &'static str,

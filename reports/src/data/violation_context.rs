@@ -1,7 +1,8 @@
 //! Context for drawing a violation, taken from a simulated run or from an external history file.
 
-use checks::__private::KeyNames;
-use sim_core::__private::{MethodNames, NodeInfo, Record};
+use checks::histories::KeyNames;
+use sim_core::records::terminology::MethodNames;
+use sim_core::records::{NodeInfo, Record};
 use sim_core::{Call, History, MicroOp, Operation, Peer, Time};
 
 use crate::data::lanes::{end_ns, end_of_history};
@@ -97,7 +98,7 @@ impl<'a> ViolationContext<'a> {
         if self.methods.name_of(&operation.call).is_some() {
             return self.methods.describe(operation);
         }
-        let text = checks::__private::workload_call(&operation.call).unwrap_or_else(|| operation.to_string());
+        let text = checks::histories::workload_call(&operation.call).unwrap_or_else(|| operation.to_string());
         let Some(names) = self.names else { return text };
         if let Call::Txn(steps) = &operation.call {
             let words = std::iter::once(operation.call.name().to_owned());

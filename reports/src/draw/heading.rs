@@ -1,7 +1,7 @@
 //! Draws chart headings (title, run name, subtitle) and legends.
 
 use checks::verdict::Witness;
-use sim_core::__private::Record;
+use sim_core::records::Record;
 
 use crate::draw::canvas::{Canvas, Paint, Rect};
 use crate::draw::distinct::fit_distinct;

@@ -2,20 +2,20 @@
 
 pub(crate) mod arrow;
 #[cfg(feature = "pictures")]
-pub(crate) mod axis;
-pub(crate) mod canvas;
+pub mod axis;
+pub mod canvas;
 #[cfg(feature = "pictures")]
-pub(crate) mod chart;
+pub mod chart;
 pub(crate) mod distinct;
-pub(crate) mod heading;
+pub mod heading;
 pub(crate) mod labels;
-pub(crate) mod markup;
+pub mod markup;
 pub(crate) mod number;
-pub(crate) mod paint;
+pub mod paint;
 pub(crate) mod plotters_backend;
 #[cfg(feature = "pictures")]
 mod series;
 #[cfg(feature = "pictures")]
 pub(crate) mod sheets;
-pub(crate) mod style;
-pub(crate) mod text;
+pub mod style;
+pub mod text;

@@ -1,9 +1,10 @@
 //! Formats metric values with their units, and SVG coordinates. The plain number formats are in
 //! [`sim_core::types::number`].
 
-use checks::__private::metric::{Unit, unit};
-use sim_core::__private::mean_with_interval;
-pub use sim_core::__private::{duration, fixed, instant, percent, short, whole};
+use checks::metric::declaration::Unit;
+use checks::metric::unit;
+use sim_core::types::number::mean_with_interval;
+pub use sim_core::types::number::{duration, fixed, instant, percent, short, whole};
 
 /// Formats an SVG coordinate with at most one decimal, no trailing zero and no negative zero.
 #[must_use]

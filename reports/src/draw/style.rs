@@ -3,8 +3,9 @@
 //! The colors are the colorblind-safe Okabe-Ito palette. Each is paired with a pattern, shape or label, so that charts
 //! also work in grayscale. Charts are always drawn dark on white.
 
-use sim_core::__private::{FaultArea, FaultKind, Roles};
 use sim_core::RoleClass;
+use sim_core::faults::{FaultArea, FaultKind};
+use sim_core::records::terminology::Roles;
 
 use crate::draw::paint::{Fill, Hatch, Paint, Type};
 
@@ -168,7 +169,7 @@ pub const SERIES: [(Color, &str); 6] =
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::FaultKind;
+    use sim_core::faults::FaultKind;
 
     use super::fault_fill;
 

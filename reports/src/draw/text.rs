@@ -3,7 +3,7 @@
 //! Widths come from DejaVu Sans, which is wider than most common fonts, so text that fits here fits elsewhere. There is
 //! no shaping, kerning or hyphenation.
 
-pub use sim_core::__private::counted as count;
+pub use sim_core::types::number::counted as count;
 
 /// Advance widths of the printable ASCII characters in thousandths of the font size, regular weight.
 const WIDTHS: [u16; 95] = [

@@ -1,15 +1,15 @@
 //! HTML pages, and the functions that write them to a folder.
 
-pub(crate) mod atomic_write;
+pub mod atomic_write;
 #[cfg(feature = "pictures")]
-pub(crate) mod fleet;
-pub(crate) mod player;
+pub mod fleet;
+pub mod player;
 #[cfg(feature = "pictures")]
-pub(crate) mod run;
+pub mod run;
 #[cfg(feature = "pictures")]
 pub(crate) mod study;
-pub(crate) mod table;
+pub mod table;
 #[cfg(feature = "pictures")]
-pub(crate) mod write_reports;
+pub mod write_reports;
 #[cfg(feature = "pictures")]
-pub(crate) mod write_studies;
+pub mod write_studies;

@@ -4,11 +4,13 @@
 //! Charts, checks and tables need no JavaScript, so the browser's search finds everything. The report of a recorded run
 //! has the player above them ([`crate::pages::player`]).
 
-use checks::__private::metric::{Kind, kind};
-use checks::__private::outcomes;
+use checks::metric::availability::in_flight::outcomes;
+use checks::metric::declaration::Kind;
+use checks::metric::kind;
 use checks::verdict::{Verdict, Witness};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
-use sim_core::__private::{NODES_MAX, Record};
+use sim_core::observers::recording::NODES_MAX;
+use sim_core::records::Record;
 
 pub use crate::charts::run_charts::Picture;
 use crate::charts::run_charts::run_pictures;
@@ -313,7 +315,7 @@ fn metrics(metrics: &[(String, f64)]) -> Markup {
 
 fn faults(record: &Record) -> Markup {
     let end = end_ns(record);
-    let row = |fault: &sim_core::__private::Injection| {
+    let row = |fault: &sim_core::records::Injection| {
         let until = match fault.until {
             Some(until) if until == fault.at => String::new(),
             Some(until) => instant(until.0, end),

@@ -1,8 +1,8 @@
 //! Hand-built records and verdicts, for cases that a real run would not produce exactly.
 
 use checks::verdict::{Verdict, Witness, WitnessEdge};
-use reports::{Distributions, Failure, Finding, MetricOverSeeds};
-use sim_core::__private::{NodeInfo, Record};
+use reports::data::{Distributions, Failure, Finding, MetricOverSeeds};
+use sim_core::records::{NodeInfo, Record};
 use sim_core::{Answer, Call, Entry, Key, Measure, MicroOp, Operation, Outcome, Peer, Reason, Time, Value};
 
 /// Builds an operation from `from_ms` to `to_ms`. Without `to_ms`, it never completes.

@@ -1,7 +1,8 @@
 //! A minimal SVG checker for tests: tags are balanced, numbers are finite, and labels stay on the canvas without
 //! overlapping.
 
-use reports::__private::{Rect, width};
+use reports::draw::paint::Rect;
+use reports::draw::text::width;
 
 /// Returns the defects found in `svg`.
 pub fn complaints(svg: &str) -> Vec<String> {

@@ -3,11 +3,15 @@
 //!
 //! It is not correct: nodes forget their votes when they crash, and serve reads from memory.
 
-use sim_core::__private::clients::RetryConfig;
-use sim_core::__private::{
-    Arrivals, Backoff, ClientConfig, FaultSpec, KeyDistribution, LinkRngScope, OperationKind, Record, Values,
-    WorldConfig,
-};
+use sim_core::clients::ClientConfig;
+use sim_core::clients::load::Arrivals;
+use sim_core::clients::retry::RetryConfig;
+use sim_core::clients::workload::{KeyDistribution, OperationKind, Values};
+use sim_core::engine::WorldConfig;
+use sim_core::env::network::LinkRngScope;
+use sim_core::faults::FaultSpec;
+use sim_core::policy::backoff::Backoff;
+use sim_core::records::Record;
 use sim_core::{
     Call, ClockConfig, Context, DiskConfig, Distribution, LinkConfig, Load, NetworkConfig, Node, NodeGroup,
     Peer, ProcessorConfig, Rate, Ratio, Reply, Request, RequestId, Schedule, SimDuration, Time, Value,

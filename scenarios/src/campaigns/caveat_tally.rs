@@ -38,7 +38,7 @@ impl CaveatTally {
     }
 
     /// Adds a caveat of the study as a whole, after its runs. `seed` is that of the first.
-    pub(crate) fn add_to_all(&mut self, seed: u64, caveat: Caveat) {
+    pub fn add_to_all(&mut self, seed: u64, caveat: Caveat) {
         self.entries.push(Entry { caveat, seed, runs: self.runs, candidates: Vec::new() });
     }
 
@@ -101,7 +101,7 @@ impl CaveatTally {
     }
 
     /// Counts the runs of another tally, which come later.
-    pub(crate) fn merge(&mut self, other: CaveatTally) {
+    pub fn merge(&mut self, other: CaveatTally) {
         self.runs += other.runs;
         other.entries.into_iter().for_each(|entry| self.add_entry(entry));
     }

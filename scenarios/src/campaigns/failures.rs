@@ -1,6 +1,7 @@
 //! Counts the runs of each candidate that fail a check, whether or not the scenario expects that.
 
-use checks::__private::{FailureRate, Proportion};
+use checks::metric::failure_rate::FailureRate;
+use checks::stats::proportion::Proportion;
 use indexmap::{IndexMap, IndexSet};
 use serde_json::{Value, json};
 

@@ -37,7 +37,6 @@ impl Folder {
     ///
     /// # Errors
     /// See `open`.
-    #[doc(hidden)]
     pub fn lock(path: &Path, waits: bool) -> Result<Folder, output::Error> {
         let lock = Some(FolderLock::take(path, waits)?);
         Ok(Folder { path: path.to_path_buf(), disk: Box::new(RealDisk), lock })
@@ -45,7 +44,6 @@ impl Folder {
 
     /// Opens a folder on the given `Disk`, without locking it.
     #[must_use]
-    #[doc(hidden)]
     pub fn on(disk: Box<dyn Disk>, path: &Path) -> Folder {
         Folder { path: path.to_path_buf(), disk, lock: None }
     }

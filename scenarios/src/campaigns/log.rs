@@ -69,14 +69,12 @@ impl<'a> Log<'a> {
 
     /// Returns why stored runs of programs must run again, if any must.
     #[must_use]
-    #[doc(hidden)]
     pub fn staleness(&self) -> Option<&str> {
         self.staleness.as_deref()
     }
 
     /// Returns the runs that the log contained when it was opened.
     #[must_use]
-    #[doc(hidden)]
     pub fn found(&self) -> &Lines {
         &self.found
     }

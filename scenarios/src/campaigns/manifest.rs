@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
-use sim_core::__private::content_hash;
+use sim_core::env::fingerprint::content_hash;
 
 use super::folder::Folder;
 use crate::format::error::ScenarioError;
@@ -67,7 +67,6 @@ impl RunManifest {
     ///
     /// # Errors
     /// If the file cannot be written.
-    #[doc(hidden)]
     pub fn write(&self, folder: &Folder) -> Result<(), ScenarioError> {
         folder.update(RUN_MANIFEST, self.to_text().as_bytes())
     }

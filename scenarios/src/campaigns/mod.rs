@@ -5,20 +5,21 @@
 //! [`log`] store finished runs, `premises` the files that those have read, and [`manifest`] their
 //! scenarios. [`seeds`] shards the seeds, and `run_summary` is the per-run summary that comparisons store. `caveat_tally` counts the caveats of runs.
 
-pub(crate) mod caveat_tally;
+pub mod caveat_tally;
+pub mod coverage;
 #[cfg(test)]
 mod crash_disk;
-pub(crate) mod failures;
-pub(crate) mod folder;
-pub(crate) mod log;
-pub(crate) mod log_format;
-pub(crate) mod manifest;
+pub mod failures;
+pub mod folder;
+pub mod log;
+pub mod log_format;
+pub mod manifest;
 #[cfg_attr(not(feature = "programs"), path = "no_premises.rs")]
-pub(crate) mod premises;
-pub(crate) mod property_tally;
-pub(crate) mod run_summary;
-pub(crate) mod seeds;
-pub(crate) mod test_seed;
+pub mod premises;
+pub mod property_tally;
+pub mod run_summary;
+pub mod seeds;
+pub mod test_seed;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -28,7 +29,6 @@ use rayon::iter::{ParallelBridge, ParallelIterator};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::compat;
 use crate::format::error::ScenarioError;
 use crate::format::escape::panic_message;
 use crate::format::limits::ProgressHandle;
@@ -39,7 +39,7 @@ use log::Log;
 use manifest::RunManifest;
 use seeds::Seeds;
 
-pub(crate) use run_summary::LoggedSummary;
+pub use run_summary::LoggedSummary;
 pub use run_summary::{MARK_PREFIX, RunKey, RunSummary, RunTable};
 
 /// One side of a comparison, or one point of a sweep.
@@ -68,12 +68,7 @@ pub trait Progress: Sync {
     /// Reports that `runs` more runs are planned.
     fn planned(&self, runs: u64);
     /// Reports that a run has started. `pulse` tracks its progress.
-    #[doc(hidden)]
     fn run_began(&self, loaded: &ValidScenario, pulse: &Arc<ProgressHandle>) {
-        self.began(&compat::released::ValidScenario::from(loaded), pulse);
-    }
-    /// Like `run_began`, for the released type of scenario.
-    fn began(&self, loaded: &compat::released::ValidScenario, pulse: &Arc<ProgressHandle>) {
         let _ = (loaded, pulse);
     }
     /// Reports that a run has finished after processing `events` events.
@@ -142,7 +137,6 @@ impl<'a> Campaign<'a> {
 
     /// Runs each scenario with each seed, reusing logged runs. `scenarios` pairs each scenario with an index; the
     /// results are sorted by seed, then by that index. If the campaign is stopped, the results are partial.
-    #[doc(hidden)]
     pub fn run_all<T: Summarize>(
         &mut self,
         scenarios: &[(usize, &ValidScenario)],
@@ -157,7 +151,7 @@ impl<'a> Campaign<'a> {
     }
 
     /// Like `run`, but calls the given function to execute each run.
-    pub(crate) fn run_by<T: Summarize>(
+    pub fn run_by<T: Summarize>(
         &mut self,
         scenarios: &[(usize, &ValidScenario)],
         seeds: &Seeds,

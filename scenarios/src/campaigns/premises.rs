@@ -1,7 +1,8 @@
 //! Stores the premises of a log's runs of programs or servers: the files that they have read. A run counts only while
 //! all hold. They are written before the runs that need them.
 
-use programs::__private::{Premise, Premises, identity};
+use programs::consent::identity;
+use programs::inputs::{Premise, Premises};
 use serde::{Deserialize, Serialize};
 
 use super::folder::{Folder, io_error};
@@ -17,7 +18,7 @@ struct Line {
 }
 
 /// The premises of one log.
-pub(crate) struct PremiseFile {
+pub struct PremiseFile {
     name: String,
     source: Premises,
     /// The premises that the file has, in order.
@@ -29,7 +30,7 @@ pub(crate) struct PremiseFile {
 
 impl PremiseFile {
     /// Reads the premises of the log `log`. A model has none.
-    pub(crate) fn read(folder: &Folder, log: &str) -> Result<PremiseFile, ScenarioError> {
+    pub fn read(folder: &Folder, log: &str) -> Result<PremiseFile, ScenarioError> {
         let name = log.replace(".jsonl", "-inputs.jsonl");
         let text = if identity().is_some() { folder.read(&name)?.unwrap_or_default() } else { Vec::new() };
         let (mut stored, mut others) = (Vec::new(), Vec::new());
@@ -54,7 +55,7 @@ impl PremiseFile {
     }
 
     /// The same for the runs of a shard, which another machine may have made.
-    pub(crate) fn failure_of_shard(&self) -> Option<String> {
+    pub fn failure_of_shard(&self) -> Option<String> {
         self.stored.iter().find(|premise| premise.is_of_user() && !premise.holds()).map(Premise::failure)
     }
 

@@ -22,7 +22,7 @@ impl PropertyTally {
         }
     }
 
-    pub(crate) fn merge(&mut self, other: PropertyTally) {
+    pub fn merge(&mut self, other: PropertyTally) {
         other.0.into_iter().for_each(|(name, runs)| *self.0.entry(name).or_default() += runs);
     }
 

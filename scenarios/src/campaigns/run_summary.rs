@@ -3,7 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use checks::__private::{Aspect, FailureRate, Served, metric};
+use checks::metric;
+use checks::metric::failure_rate::FailureRate;
+use checks::metric::served::{Aspect, Served};
 use checks::verdict::Verdict;
 use serde::{Deserialize, Serialize};
 
@@ -44,22 +46,22 @@ pub struct RunSummary {
 
 /// A line of the run log: a summary, with the facts that the released summary lacks.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct LoggedSummary {
+pub struct LoggedSummary {
     #[serde(flatten)]
-    pub(crate) summary: RunSummary,
+    pub summary: RunSummary,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) failed_checks: Vec<String>,
+    pub failed_checks: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) passed_checks: Vec<String>,
+    pub passed_checks: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) undecided_checks: Vec<String>,
+    pub undecided_checks: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) caveats: Vec<Caveat>,
+    pub caveats: Vec<Caveat>,
     /// The metrics that unfinished work leaves without an upper bound.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) unbounded: Vec<String>,
+    pub unbounded: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) served: Vec<Served>,
+    pub served: Vec<Served>,
 }
 
 impl From<RunSummary> for LoggedSummary {
@@ -80,12 +82,12 @@ impl From<RunSummary> for LoggedSummary {
 const UNFINISHED_MAX: f64 = 0.01;
 
 impl LoggedSummary {
-    pub(crate) fn has_policy_error(&self) -> bool {
+    pub fn has_policy_error(&self) -> bool {
         self.caveats.iter().any(Caveat::is_policy_error)
     }
 
     /// Returns a metric's value. That of a failure rate is 1 or 0.
-    pub(crate) fn value(&self, metric: &str) -> Option<f64> {
+    pub fn value(&self, metric: &str) -> Option<f64> {
         match FailureRate::of_metric(metric) {
             Some(checks) => self.fails(checks).map(f64::from),
             None => self.summary.value(metric).or_else(|| served_value(&self.served, metric)),
@@ -93,20 +95,20 @@ impl LoggedSummary {
     }
 
     /// Returns one measure of the service at an entry point, or of all operations.
-    pub(crate) fn aspect(&self, entry_point: Option<&str>, aspect: Aspect) -> Option<f64> {
+    pub fn aspect(&self, entry_point: Option<&str>, aspect: Aspect) -> Option<f64> {
         Some(self.served_at(entry_point)?.get(aspect))
     }
 
-    pub(crate) fn served_at(&self, entry_point: Option<&str>) -> Option<&Served> {
+    pub fn served_at(&self, entry_point: Option<&str>) -> Option<&Served> {
         self.served.iter().find(|served| served.entry_point.as_deref() == entry_point)
     }
 
-    pub(crate) fn has_blocked_clients(&self) -> bool {
+    pub fn has_blocked_clients(&self) -> bool {
         self.caveats.iter().any(|caveat| matches!(caveat, Caveat::ClientsBlocked { .. }))
     }
 
     /// Returns whether one of the checks failed, or `None` if that is undecided.
-    pub(crate) fn fails(&self, checks: FailureRate<'_>) -> Option<bool> {
+    pub fn fails(&self, checks: FailureRate<'_>) -> Option<bool> {
         let is_among = |names: &[String]| names.iter().any(|name| checks.counts(name));
         let has_failed = is_among(&self.failed_checks);
         // A scenario may expect a check to have no verdict.
@@ -114,12 +116,12 @@ impl LoggedSummary {
         (has_failed || is_among(&self.passed_checks) && !is_open).then_some(has_failed)
     }
 
-    pub(crate) fn is_overloaded(&self) -> bool {
+    pub fn is_overloaded(&self) -> bool {
         self.caveats.iter().any(Caveat::is_overload)
     }
 
     /// Returns the largest share of the operations, or of a subscription's messages, that is unfinished.
-    pub(crate) fn unfinished_share(&self) -> f64 {
+    pub fn unfinished_share(&self) -> f64 {
         let share = |caveat: &Caveat| match caveat {
             Caveat::UnfinishedWork { open, total, .. } => *open as f64 / *total as f64,
             _ => 0.0,
@@ -128,7 +130,7 @@ impl LoggedSummary {
     }
 
     /// Returns whether `metrics` may look good only because the run left work unfinished.
-    pub(crate) fn is_behind(&self, metrics: &[String]) -> bool {
+    pub fn is_behind(&self, metrics: &[String]) -> bool {
         self.is_overloaded()
             || self.has_blocked_clients()
             || self.unfinished_share() > UNFINISHED_MAX
@@ -140,14 +142,14 @@ impl LoggedSummary {
     }
 
     /// Returns whether `name` times an event that never ended, such as a failover, and not just a few stragglers.
-    pub(crate) fn is_unended(&self, name: &str) -> bool {
+    pub fn is_unended(&self, name: &str) -> bool {
         self.is_unbounded(name)
             && metric::reach_of(name).is_none()
             && metric::kind(name).is_some_and(|kind| !kind.has_stragglers())
     }
 
     /// Returns the share of the live nodes that the time `name` leaves out, because the news never reached them.
-    pub(crate) fn unreached_share(&self, name: &str) -> f64 {
+    pub fn unreached_share(&self, name: &str) -> f64 {
         let share =
             self.is_unbounded(name).then(|| metric::unreached_share(name, &|reach| self.value(reach)));
         share.flatten().unwrap_or(0.0)
@@ -155,8 +157,8 @@ impl LoggedSummary {
 }
 
 /// Prefix of the error-rate metrics. Each is derived from the `AVAILABILITY` metric with the same suffix.
-pub(crate) const ERROR_RATE: &str = "error_rate";
-pub(crate) const AVAILABILITY: &str = "availability";
+pub const ERROR_RATE: &str = "error_rate";
+pub const AVAILABILITY: &str = "availability";
 
 impl RunSummary {
     /// Returns true if a check failed, even if the scenario expects that.
@@ -175,7 +177,7 @@ impl RunSummary {
 }
 
 /// Returns a metric that is `stored`, or an error rate that follows from one.
-pub(crate) fn value_of(metric: &str, stored: impl Fn(&str) -> Option<f64>) -> Option<f64> {
+pub fn value_of(metric: &str, stored: impl Fn(&str) -> Option<f64>) -> Option<f64> {
     match metric.strip_prefix(ERROR_RATE) {
         Some(part) => stored(&format!("{AVAILABILITY}{part}")).map(|availability| 1.0 - availability),
         None => stored(metric),
@@ -183,7 +185,7 @@ pub(crate) fn value_of(metric: &str, stored: impl Fn(&str) -> Option<f64>) -> Op
 }
 
 /// Returns a metric that only studies measure.
-pub(crate) fn served_value(served: &[Served], metric: &str) -> Option<f64> {
+pub fn served_value(served: &[Served], metric: &str) -> Option<f64> {
     served.iter().flat_map(Served::metrics).find(|(name, _)| name == metric).map(|(_, value)| value)
 }
 
@@ -267,11 +269,11 @@ impl Summarize for LoggedSummary {
 pub struct RunTable {
     pub(super) table: BTreeMap<RunKey, LoggedSummary>,
     /// For each candidate of a comparison, the safety checks that its scenario expects to hold.
-    pub(crate) promises: Vec<Vec<String>>,
+    pub promises: Vec<Vec<String>>,
 }
 
 impl RunTable {
-    pub(crate) fn with_promises(promises: Vec<Vec<String>>) -> RunTable {
+    pub fn with_promises(promises: Vec<Vec<String>>) -> RunTable {
         RunTable { table: BTreeMap::new(), promises }
     }
 
@@ -285,7 +287,7 @@ impl RunTable {
         self.logged(key).map(|run| &run.summary)
     }
 
-    pub(crate) fn logged(&self, key: RunKey) -> Option<&LoggedSummary> {
+    pub fn logged(&self, key: RunKey) -> Option<&LoggedSummary> {
         self.table.get(&key)
     }
 
@@ -293,7 +295,7 @@ impl RunTable {
         self.table.extend(more.into_iter().map(|(key, summary)| (key, summary.into())));
     }
 
-    pub(crate) fn add(&mut self, more: Vec<(RunKey, LoggedSummary)>) {
+    pub fn add(&mut self, more: Vec<(RunKey, LoggedSummary)>) {
         self.table.extend(more);
     }
 
@@ -323,7 +325,6 @@ impl RunTable {
     }
 
     /// Returns the message of the first run that a custom policy has ended.
-    #[doc(hidden)]
     #[must_use]
     pub fn policy_error(&self) -> Option<&str> {
         let has_error = |key: RunKey| self.logged(key).is_some_and(LoggedSummary::has_policy_error);
@@ -336,7 +337,6 @@ impl RunTable {
     }
 
     /// Returns one run's value of `metric`, which may be a failure rate.
-    #[doc(hidden)]
     #[must_use]
     pub fn value(&self, key: RunKey, metric: &str) -> Option<f64> {
         self.logged(key)?.value(metric)

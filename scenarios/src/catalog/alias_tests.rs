@@ -1,12 +1,12 @@
 //! Tests every alias (alternative name) of a field or variant in the input file formats. The test inputs are generated
 //! from the formats' type descriptions.
 
-use sim_core::__private::{Description, Member, Shape};
 use sim_core::Describe as _;
+use sim_core::types::describe::{Description, Member, Shape};
+use studies::advise::requirements_file::Requirements;
+use studies::compare;
 
 use crate::catalog::{explain, field_paths, types_in};
-use crate::decide::advise::requirements_file::Requirements;
-use crate::decide::compare;
 use crate::format::library;
 use crate::format::schema::Scenario;
 use crate::format::validated::ValidScenario;

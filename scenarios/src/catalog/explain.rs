@@ -1,11 +1,14 @@
 //! `squall explain`: looks up a name among scenarios, models, fields, metrics and all other named things, and describes
 //! each match.
 
-use checks::__private::{CATALOGUE, MAELSTROM_WORKLOADS, anomalies, metric};
+use checks::consistency::anomalies;
+use checks::metric;
+use checks::query::{CATALOGUE, MAELSTROM_WORKLOADS};
 use indexmap::IndexSet;
-use sim_core::__private::custom_policy::{Decision, INPUTS};
-use sim_core::__private::{Description, Member};
 use sim_core::Describe as _;
+use sim_core::policy::custom::decision::Decision;
+use sim_core::policy::custom::inputs::INPUTS;
+use sim_core::types::describe::{Description, Member};
 
 use super::types::{describe, describe_member, field_line};
 use super::vocabulary::explain_vocabulary;

@@ -4,7 +4,7 @@
 //! the schema. An enum variant that the scenario does not use has no paths until an override selects it
 //! (`clients[0].retry.backoff=Exponential(…)`).
 
-use sim_core::__private::{Description, Member, Shape};
+use sim_core::types::describe::{Description, Member, Shape};
 use sim_core::{Describe as _, Distribution};
 
 use crate::catalog::first_sentence;
@@ -63,14 +63,14 @@ pub fn of_scenario(
 
 /// The paths of a scenario that need more than a [`FieldPath`].
 #[derive(Default)]
-pub(crate) struct Outline {
+pub struct Outline {
     /// The fields that hold a distribution.
-    pub(crate) durations: Vec<(String, Distribution)>,
+    pub durations: Vec<(String, Distribution)>,
     /// The groups of fields, and the fields that the scenario's text omits even with its defaults.
     pub(crate) unlisted: Vec<String>,
 }
 
-pub(crate) fn outline(scenario: &Scenario) -> Outline {
+pub fn outline(scenario: &Scenario) -> Outline {
     let text = scenario.to_text();
     let mut walk = Walk::over(&text);
     if let Some(root) = tree(&text) {

@@ -5,18 +5,20 @@
 
 #[cfg(test)]
 mod alias_tests;
-pub(crate) mod explain;
-pub(crate) mod field_paths;
+pub mod explain;
+pub mod field_paths;
 mod glossary;
 mod mentions;
-pub(crate) mod short_names;
+pub mod short_names;
 #[cfg(test)]
 mod tests;
 mod types;
 mod vocabulary;
 
-use checks::__private::{CATALOGUE, MAELSTROM_WORKLOADS, metric};
-use sim_core::__private::{Fault, Shape};
+use checks::metric;
+use checks::query::{CATALOGUE, MAELSTROM_WORKLOADS};
+use sim_core::faults::Fault;
+use sim_core::types::describe::Shape;
 use sim_core::{Describe as _, Vocabulary};
 
 use crate::format::library;

@@ -21,8 +21,8 @@ const SYNONYMS: [(&str, &str); 3] = [("skew", "clock.offset"), ("retries", "atte
 
 /// Overrides with full paths.
 #[derive(Default)]
-pub(crate) struct Expanded {
-    pub(crate) overrides: Vec<String>,
+pub struct Expanded {
+    pub overrides: Vec<String>,
     /// Each short name with its path.
     pub(crate) names: Vec<(String, String)>,
 }
@@ -36,7 +36,7 @@ struct Setting {
 }
 
 /// Replaces the short names in overrides of `scenario`. Leaves errors in values for the caller to find.
-pub(crate) fn expand(mut scenario: ValidScenario, overrides: &[String]) -> Result<Expanded, ScenarioError> {
+pub fn expand(mut scenario: ValidScenario, overrides: &[String]) -> Result<Expanded, ScenarioError> {
     let mut expanded = Expanded::default();
     // Some overrides are valid only together with later ones.
     let mut pending: Vec<String> = Vec::new();

@@ -1,7 +1,7 @@
 //! Walks the types of the scenario format to list them, list their field paths and describe them as text.
 
-use sim_core::__private::{Description, Member, Shape};
 use sim_core::Describe as _;
+use sim_core::types::describe::{Description, Member, Shape};
 
 use crate::format::schema::{FILE_SHAPE, ModelSpec};
 

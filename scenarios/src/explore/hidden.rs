@@ -30,7 +30,7 @@ pub struct HiddenFailure {
 }
 
 /// Returns the override with which a scenario also ignores these failures, if one of them is new.
-pub(super) fn ignoring(scenario: &Scenario, failures: &BTreeSet<String>) -> Option<String> {
+pub fn ignoring(scenario: &Scenario, failures: &BTreeSet<String>) -> Option<String> {
     let (path, own) = scenario.model.external()?.ignored();
     let all = Vec::from_iter(own.iter().chain(failures.iter().filter(|name| !own.contains(name))));
     (all.len() > own.len()).then(|| format!("{path}={}", ron::to_string(&all).unwrap_or_default()))

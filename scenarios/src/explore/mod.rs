@@ -1,18 +1,21 @@
 //! Runs one scenario with many seeds in parallel. The result does not depend on the number of threads.
 
+pub mod hidden;
+
 use std::sync::atomic::AtomicBool;
 
-use checks::__private::{Curve, wilson};
+use checks::metric::gossip::infection_curve::Curve;
+use checks::stats::summary::wilson;
 use checks::verdict::Verdict;
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use sim_core::{Fingerprint, Ratio};
 
-pub use checks::Summary;
+pub use checks::stats::summary::Summary;
 
-use super::hidden::{self, HiddenFailure};
 use crate::campaigns::caveat_tally::CaveatTally;
+use crate::campaigns::coverage::mark_coverage;
 use crate::campaigns::property_tally::PropertyTally;
 use crate::campaigns::run_summary::unbounded_metrics;
 use crate::campaigns::seeds::Seeds;
@@ -22,6 +25,7 @@ use crate::format::validated::ValidScenario;
 use crate::runner::Outcome;
 use crate::runner::caveats::Caveat;
 use crate::runner::verdicts::program::ignorable;
+use hidden::HiddenFailure;
 
 /// The result of one seed in an exploration.
 #[derive(Clone, Debug)]
@@ -33,7 +37,7 @@ pub struct SeedRun {
 
 /// A run's entry in the campaign log. It has either `panic` or `run`.
 #[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct LoggedRun {
+pub struct LoggedRun {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     panic: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -62,7 +66,7 @@ impl Summarize for LoggedRun {
 }
 
 impl LoggedRun {
-    pub(crate) fn into_seed_run(self, seed: u64) -> SeedRun {
+    pub fn into_seed_run(self, seed: u64) -> SeedRun {
         SeedRun { seed, result: self.run.ok_or(self.panic.unwrap_or_default()) }
     }
 }
@@ -174,7 +178,7 @@ impl Exploration {
     /// A behavior is a mark together with its count in a run, bucketed by power of two.
     #[must_use]
     pub fn behaviours(&self) -> (usize, f64) {
-        crate::search::hunt::mark_coverage(self.summaries().map(|(_, summary)| &summary.marks))
+        mark_coverage(self.summaries().map(|(_, summary)| &summary.marks))
     }
 
     /// Returns the JSON document that `explore --json` prints, without its caveats.
@@ -367,7 +371,7 @@ pub struct Explored {
 
 impl Explored {
     /// Aggregates `runs`, which must be sorted by seed.
-    pub(crate) fn of(loaded: &ValidScenario, runs: Vec<(RunKey, LoggedRun)>, stopped: bool) -> Explored {
+    pub fn of(loaded: &ValidScenario, runs: Vec<(RunKey, LoggedRun)>, stopped: bool) -> Explored {
         let mut caveats = CaveatTally::default();
         runs.iter().for_each(|(key, run)| caveats.add(key.seed, None, &run.caveats));
         let mut unbounded: IndexMap<String, u64> = IndexMap::new();
@@ -426,7 +430,6 @@ pub fn explore_with_caveats(loaded: &ValidScenario, seeds: &Seeds, campaign: &mu
 impl SeedSummary {
     /// Summarizes a run's outcome.
     #[must_use]
-    #[doc(hidden)]
     pub fn new(outcome: Outcome) -> SeedSummary {
         let verdict = outcome.verdict().to_string();
         let Outcome { record, checks, mut metrics, as_expected, .. } = outcome;

@@ -2,8 +2,8 @@
 
 use std::io::{self, Write};
 
-use checks::__private::cell;
-use sim_core::__private::Record;
+use checks::tables::cell;
+use sim_core::records::Record;
 
 use super::Run;
 

@@ -5,7 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::{Record, TraceLine};
+use sim_core::observers::trace::TraceLine;
+use sim_core::records::Record;
 
 use super::Run;
 

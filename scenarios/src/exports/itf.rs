@@ -6,8 +6,8 @@ use std::io::{self, Write};
 
 use serde::Serialize;
 use serde_json::{Value, json};
-use sim_core::__private::{ProcessEvent, Record};
 use sim_core::Time;
+use sim_core::records::{ProcessEvent, Record};
 
 use super::{Run, Streamed};
 

@@ -6,12 +6,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 
-use sim_core::__private::{Record, TraceLine};
+use sim_core::observers::trace::TraceLine;
+use sim_core::records::Record;
 
 use super::Run;
-use crate::explain::causal_history::past;
-use crate::explain::message_labels::label_messages;
 use crate::runner::RunOptions;
+use crate::traces::causal_history::past;
+use crate::traces::message_labels::label_messages;
 
 /// Mermaid's input limit, in characters.
 const CHARS_MAX: usize = 50_000;

@@ -14,16 +14,16 @@ mod otlp;
 mod perfetto;
 mod prometheus;
 mod shiviz;
-pub(crate) mod spans;
+pub mod spans;
 mod timeseries;
 
 use std::io::{self, Write};
 use std::str::FromStr;
 
-use checks::__private::KeyNames;
-use checks::write_jepsen_edn;
+use checks::histories::{KeyNames, write_jepsen_edn};
 use serde::{Serialize, Serializer};
-use sim_core::__private::{Record, TraceLine};
+use sim_core::observers::trace::TraceLine;
+use sim_core::records::Record;
 use sim_core::{Entry, SimDuration, Time};
 
 use crate::format::limits;
@@ -38,7 +38,6 @@ pub use timeseries::write_timeseries;
 
 /// An export format for an external tool.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Format {
     /// Chrome trace events for Perfetto: tracks for nodes, operations and faults, and arrows for messages.
     Perfetto,
@@ -86,7 +85,6 @@ impl FromStr for Format {
 
 /// An export format with samples at regular times.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum SampledFormat {
     /// CSV with one row per interval and one column per curve.
     Timeseries,

@@ -4,8 +4,8 @@
 
 use std::io::{self, Write};
 
-use sim_core::__private::Record;
 use sim_core::SimDuration;
+use sim_core::records::Record;
 
 use super::Run;
 use super::curves::operations::{OUTCOMES, outcome_counts};

@@ -8,10 +8,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 
-use models::__private::SpanKind;
+use models::interface::spans::SpanKind;
 use serde::Serialize;
 use serde_json::{Value, json};
-use sim_core::__private::{Record, content_hash};
+use sim_core::env::fingerprint::content_hash;
+use sim_core::records::Record;
 use sim_core::{Outcome, Peer, Time};
 
 use super::spans::Traces;

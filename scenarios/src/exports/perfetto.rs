@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::io::{self, Write};
 
 use serde_json::{Value, json};
-use sim_core::__private::{ProcessEvent, Record};
 use sim_core::Time;
+use sim_core::records::{ProcessEvent, Record};
 
 use super::Run;
 use super::in_flight::InFlight;

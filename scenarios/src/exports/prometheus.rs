@@ -3,8 +3,8 @@
 
 use std::io::{self, Write};
 
-use checks::__private::metric;
-use sim_core::__private::Record;
+use checks::metric;
+use sim_core::records::Record;
 use sim_core::{Outcome, Time};
 
 use super::Run;

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::io::{self, Write};
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 
 use super::Run;
 use super::in_flight::InFlight;

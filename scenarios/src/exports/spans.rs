@@ -1,8 +1,8 @@
 //! The spans of a run in OpenTelemetry's terms: service, operation, kind and peer.
 
-use models::__private::{SpanKind, TraceDetails};
-use sim_core::__private::Record;
+use models::interface::spans::{SpanKind, TraceDetails};
 use sim_core::Peer;
+use sim_core::records::Record;
 
 use crate::format::validated::ValidScenario;
 

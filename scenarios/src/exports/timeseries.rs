@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{SimDuration, Time};
 
 use super::curves::{self, Grid};

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::path::Path;
 
-use sim_core::__private::Shape;
+use sim_core::types::describe::Shape;
 use sim_core::{Load, SimDuration};
 
 use crate::format::error::ScenarioError;

@@ -3,12 +3,12 @@
 use std::sync::LazyLock;
 use std::{env, fs, process};
 
-use sim_core::__private::content_hash;
+use sim_core::env::fingerprint::content_hash;
 
 use crate::format::schema::registry;
 
 /// The version shown to users.
-pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
+pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// The version plus a hash of the sources that affect run results (see this crate's `build.rs`).
 const SOURCE_ID: &str = concat!(env!("CARGO_PKG_VERSION"), "+", env!("SQUALL_SOURCES"));
@@ -27,8 +27,8 @@ pub fn build() -> &'static str {
     });
     let own = if registry::is_extended() { &OWN } else { SOURCE_ID };
     #[cfg(feature = "programs")]
-    if let Some(programs) = programs::__private::identity() {
-        return programs::intern(&format!("{own}.{programs:016x}"));
+    if let Some(programs) = programs::consent::identity() {
+        return programs::message::intern(&format!("{own}.{programs:016x}"));
     }
     own
 }
@@ -50,17 +50,17 @@ pub fn command_name() -> &'static str {
 pub fn program() -> &'static str {
     let name = command_name();
     #[cfg(feature = "programs")]
-    if let Some(consent) = programs::__private::Consent::in_use() {
+    if let Some(consent) = programs::consent::Consent::in_use() {
         let bin =
             consent.bin.as_deref().map(|bin| format!(" --bin {}", crate::format::escape::file_argument(bin)));
         let trust = if consent.needs_trust() { " --allow-programs" } else { "" };
         let option = |(name, value): (&String, &String)| {
-            let is_plain = programs::__private::secrets::is_plain(name, value);
+            let is_plain = programs::secrets::is_plain(name, value);
             let argument = if is_plain { format!("{name}={value}") } else { name.clone() };
             format!(" --env {}", crate::format::escape::quoted(&argument))
         };
         let env: String = consent.env.iter().map(option).collect();
-        return programs::intern(&format!("{name}{trust}{}{env}", bin.unwrap_or_default()));
+        return programs::message::intern(&format!("{name}{trust}{}{env}", bin.unwrap_or_default()));
     }
     name
 }

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
-use sim_core::__private::{Member, Shape};
+use sim_core::types::describe::{Member, Shape};
 use sim_core::{Describe as _, Fingerprint};
 
 use crate::format::build_id::{build, has_other_programs, program};
@@ -63,7 +63,7 @@ impl Capsule {
     }
 
     /// Serializes the capsule without the leading comment.
-    pub(crate) fn body(&self) -> String {
+    pub fn body(&self) -> String {
         let mut text = format!("{HEADER}\n");
         let mut line = |name: &str, value: String| text.push_str(&format!("    {name}: {value},\n"));
         line("squall", format!("{:?}", self.build.as_deref().unwrap_or(build())));
@@ -108,7 +108,7 @@ impl Capsule {
     }
 
     /// Parses all capsules in a text, replacing their model settings with `model`. Returns each with its source text.
-    pub(crate) fn parse_all(
+    pub fn parse_all(
         text: &str,
         origin: &str,
         model: &ModelSpec,

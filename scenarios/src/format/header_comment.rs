@@ -94,7 +94,6 @@ impl Header {
 
     /// Returns a message about the first missing or malformed section that a library file requires.
     #[must_use]
-    #[doc(hidden)]
     pub fn first_problem(&self) -> Option<String> {
         let unclear = self.changes.iter().find(|change| change.action == Action::None);
         match self {

@@ -1,8 +1,9 @@
 //! A puzzle's prediction and variants: their fields, their validation, and the variant that belongs to a name.
 
 use serde::{Deserialize, Serialize};
-use sim_core::__private::{content_hash, counted};
 use sim_core::Describe;
+use sim_core::env::fingerprint::content_hash;
+use sim_core::types::number::counted;
 
 use crate::format::schema::teaching::Solution;
 use crate::syntax::{Diagnostic, Document};

@@ -5,7 +5,7 @@ use std::io::{self, Read as _};
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 
-use sim_core::__private::content_hash;
+use sim_core::env::fingerprint::content_hash;
 
 /// The name of standard input.
 pub const STDIN: &str = "-";

@@ -3,7 +3,7 @@
 //! `library/<group>/<name>.ron` becomes the scenario `<group>/<name>`, and `comparisons/<group>/<name>.ron` becomes a
 //! comparison. Adding the file is enough to register it.
 
-use sim_core::__private::Shape;
+use sim_core::types::describe::Shape;
 
 use crate::syntax::Document;
 
@@ -24,7 +24,6 @@ pub fn names() -> Vec<&'static str> {
 }
 
 /// Like [`names`], with the scenarios that start real servers, if this build can run those.
-#[doc(hidden)]
 #[must_use]
 pub fn listed() -> Vec<&'static str> {
     if cfg!(feature = "programs") { FILES.iter().map(|(name, _)| *name).collect() } else { names() }

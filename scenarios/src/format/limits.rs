@@ -1,11 +1,12 @@
 //! Default resource limits for a run, and the message reported when a run hits a limit.
 
-use sim_core::__private::{Abort, Limit, Limits, Record};
+use sim_core::engine::limits::Limits;
+use sim_core::records::{Abort, Limit, Record};
 use sim_core::{Bytes, Time, Violation};
 
 use crate::format::schema::Scenario;
 
-pub use sim_core::__private::ProgressHandle;
+pub use sim_core::engine::limits::ProgressHandle;
 
 /// Name of the check result that reports a limit.
 pub const CHECK: &str = "limit";
@@ -78,7 +79,7 @@ pub(crate) fn header_only(record: &Record) -> Record {
 
 /// Returns a message that says which limit the run hit, when, and how to raise it. Returns `None` if it hit no
 /// limit.
-pub(crate) fn reached(scenario: &Scenario, record: &Record) -> Option<String> {
+pub fn reached(scenario: &Scenario, record: &Record) -> Option<String> {
     let violation = record.violation.as_ref()?;
     let limits = of(scenario);
     let end = Time::ZERO + scenario.run.schedule().end_at;

@@ -1,6 +1,6 @@
 //! Per-node model settings: mixed-version clusters, and upgrades that take effect at a node's next boot.
 
-use sim_core::__private::AnyConfig;
+use sim_core::engine::nodes::any_node::AnyConfig;
 use sim_core::{ConfigError, NodeGroup, Time};
 
 use crate::format::schema::{AnyModel, InvalidSetting, Scenario};

@@ -1,7 +1,8 @@
 //! The kind of object that a scenario's clients operate on.
 
-use checks::__private::linearizability;
-use sim_core::__private::{ClientConfig, OperationKind};
+use checks::consistency::linearizability;
+use sim_core::clients::ClientConfig;
+use sim_core::clients::workload::OperationKind;
 
 /// Infers the object type for the linearizability check from the clients' operations.
 pub(crate) fn object_model(clients: &[ClientConfig]) -> Result<linearizability::Model, String> {

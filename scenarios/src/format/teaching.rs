@@ -1,7 +1,7 @@
 //! Separates a file's captions and puzzle from its scenario, and validates them against that scenario.
 
-use sim_core::__private::counted;
 use sim_core::Describe as _;
+use sim_core::types::number::counted;
 
 use crate::format::error::ScenarioError;
 use crate::format::schema::teaching::{Caption, Puzzle, Teaching};
@@ -15,11 +15,7 @@ type Load<'a> = &'a dyn Fn(&[String]) -> Result<Scenario, ScenarioError>;
 
 /// Parses a scenario file without its captions and puzzle, applies the other fields' overrides, and expands
 /// the short forms.
-pub(crate) fn scenario_document(
-    name: &str,
-    text: &str,
-    overrides: &[String],
-) -> Result<Document, Box<Diagnostic>> {
+pub fn scenario_document(name: &str, text: &str, overrides: &[String]) -> Result<Document, Box<Diagnostic>> {
     let own: Vec<String> = overrides.iter().filter(|line| teaching_field(line).is_none()).cloned().collect();
     let mut document = Document::parse(text, name, FILE_SHAPE, &[])?;
     if document.field("services").is_some() && document.field("model").is_none() {

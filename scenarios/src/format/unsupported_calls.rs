@@ -1,7 +1,8 @@
 //! Detects client operations that the model does not support. A run with such operations does not test the workload as
 //! written, so it gets an extra check with the verdict "unknown".
 
-use sim_core::__private::{ClientConfig, OperationKind};
+use sim_core::clients::ClientConfig;
+use sim_core::clients::workload::OperationKind;
 use sim_core::{History, Load, Value};
 
 use crate::format::schema::Scenario;

@@ -4,7 +4,8 @@
 //! The engine checks the names of nodes, zones and groups. Metric names are known only after a run.
 
 use indexmap::IndexSet;
-use sim_core::__private::{Trigger, TriggerCondition, UndefinedName};
+use sim_core::faults::validate_names::UndefinedName;
+use sim_core::faults::{Trigger, TriggerCondition};
 use sim_core::{ConfigError, Target, Vocabulary};
 
 use crate::format::schema::{CheckSpec, Scenario, Stop};

@@ -1,6 +1,6 @@
 //! Parses and validates scenario text. A scenario that loads successfully can always be run.
 
-use sim_core::__private::content_hash;
+use sim_core::env::fingerprint::content_hash;
 use sim_core::{Describe as _, Ratio, Routing};
 
 use crate::format::arrivals::{Arrivals, Layout, has_many_times, serialize_apart};
@@ -52,7 +52,7 @@ impl ValidScenario {
     }
 
     /// Returns the path for which a name in the user's overrides stands.
-    pub(crate) fn full_path<'a>(&'a self, name: &'a str) -> &'a str {
+    pub fn full_path<'a>(&'a self, name: &'a str) -> &'a str {
         self.short_names.iter().find(|(short, _)| short == name).map_or(name, |(_, path)| path)
     }
 
@@ -69,16 +69,12 @@ impl ValidScenario {
     }
 
     /// Like `parse`, for the `text` of a loaded scenario. Reads no files, and does not validate captions or a puzzle.
-    pub(crate) fn embedded(
-        name: &str,
-        text: &str,
-        overrides: &[String],
-    ) -> Result<ValidScenario, ScenarioError> {
+    pub fn embedded(name: &str, text: &str, overrides: &[String]) -> Result<ValidScenario, ScenarioError> {
         ValidScenario::build(name, text, &[], overrides)
     }
 
     /// Loads the scenario again with more overrides.
-    pub(crate) fn with(&self, overrides: &[String]) -> Result<ValidScenario, ScenarioError> {
+    pub fn with(&self, overrides: &[String]) -> Result<ValidScenario, ScenarioError> {
         ValidScenario::embedded(&self.name, &self.text, &[&self.overrides, overrides].concat())
     }
 
@@ -140,13 +136,12 @@ impl ValidScenario {
 
 impl ValidScenario {
     /// Wraps a generated scenario, which must already be valid.
-    pub(crate) fn of(name: &str, scenario: Scenario) -> ValidScenario {
+    pub fn of(name: &str, scenario: Scenario) -> ValidScenario {
         let (text, hash) = (scenario.to_short_text(), scenario.hash());
         ValidScenario { name: name.to_string(), text, hash, ..ValidScenario::bare(scenario) }
     }
 
     /// Returns the description for a report, followed by the model's caveat.
-    #[doc(hidden)]
     #[must_use]
     pub fn about(&self) -> String {
         let about = self.scenario.about.trim();
@@ -159,7 +154,7 @@ impl ValidScenario {
     }
 
     /// Wraps a valid scenario for an internal run, without computing a name, text or hash.
-    pub(crate) fn bare(scenario: Scenario) -> ValidScenario {
+    pub fn bare(scenario: Scenario) -> ValidScenario {
         ValidScenario {
             name: String::new(),
             text: String::new(),
@@ -382,7 +377,7 @@ fn valid(document: &Document, scenario: Scenario) -> Result<Scenario, Box<Diagno
 }
 
 /// Erases a value's type, so that the RON serializer is compiled only once.
-pub(crate) fn erased<T: serde::Serialize>(value: &T) -> &dyn erased_serde::Serialize {
+pub fn erased<T: serde::Serialize>(value: &T) -> &dyn erased_serde::Serialize {
     value
 }
 
@@ -428,7 +423,7 @@ impl Scenario {
     }
 
     /// Like `to_brief_text`, but with `load` in place of `clients` if that reads back as the same scenario.
-    pub(crate) fn to_short_text(&self) -> String {
+    pub fn to_short_text(&self) -> String {
         let long = self.to_brief_text();
         (!has_many_times(self)).then(|| short_forms::contracted(self, &long)).flatten().unwrap_or(long)
     }

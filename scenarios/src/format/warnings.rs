@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use sim_core::__private::Fault;
+use sim_core::faults::Fault;
 use sim_core::{Describe as _, LinkConfig, Ratio, Target};
 
 use crate::format::schema::{NetworkSpec, Scenario, plain_link};
@@ -39,7 +39,7 @@ pub enum Warning {
     },
 }
 
-pub(crate) fn of(scenario: &Scenario) -> Vec<Warning> {
+pub fn of(scenario: &Scenario) -> Vec<Warning> {
     let mut found = Vec::new();
     let network = &scenario.network;
     if network.topology.is_some() && ![plain_link(), NetworkSpec::usual().link].contains(&network.link) {
@@ -75,7 +75,7 @@ pub(crate) fn of(scenario: &Scenario) -> Vec<Warning> {
 
 /// Returns the model's warning if the scenario loses packets that a real system would retransmit. It concerns studies,
 /// whose ranking that can reverse.
-pub(crate) fn under_loss(scenario: &Scenario) -> Option<Warning> {
+pub fn under_loss(scenario: &Scenario) -> Option<Warning> {
     let model = scenario.model.get().capabilities().infrastructure?;
     let loses =
         |link: &LinkConfig| link.loss != Ratio::ZERO || link.corrupt != Ratio::ZERO || link.burst.is_some();

@@ -4,12 +4,17 @@
 
 use std::collections::BTreeMap;
 
-use checks::__private::metric;
-use models::__private::Promise;
-use models::Delays;
-use sim_core::__private::{
-    Backoff, ClientConfig, Fault, Guard, Layer, Names, OperationKind, Overflow, Trigger, UndefinedName,
-};
+use checks::metric::{self, declaration};
+use models::interface::Delays;
+use models::interface::progress::Promise;
+use sim_core::clients::ClientConfig;
+use sim_core::clients::workload::OperationKind;
+use sim_core::env::cpu::Overflow;
+use sim_core::faults::target::Names;
+use sim_core::faults::validate_names::UndefinedName;
+use sim_core::faults::{Fault, Trigger};
+use sim_core::policy::backoff::Backoff;
+use sim_core::policy::{Guard, Layer};
 use sim_core::{Bytes, ConfigError, Distribution, LinkConfig, Load, SimDuration};
 
 use crate::format::schema::load::has_entry_points;
@@ -138,7 +143,7 @@ fn validate_machine_faults(scenario: &Scenario) -> Result<(), InvalidSetting> {
         let checked = match scenario.model.external() {
             Some(model) => model.check_machine_fault(fault),
             None if matches!(fault, Fault::Reset { .. }) && scenario.model.runtime().is_some() => Ok(()),
-            None => Err(models::__private::needs_servers(fault)),
+            None => Err(models::interface::external::needs_servers(fault)),
         };
         let path = format!("faults[{index}].fault");
         checked.map_err(|message| InvalidSetting { error: ConfigError { path, message }, names: Vec::new() })
@@ -189,7 +194,7 @@ fn validate_message_kinds(scenario: &Scenario, sent: &[&str]) -> Result<(), Inva
         _ => None,
     });
     for (path, kind) in of_links.chain(of_partitions) {
-        if !known().any(|item| item == *kind || item == sim_core::__private::ANY_KIND) {
+        if !known().any(|item| item == *kind || item == sim_core::types::vocabulary::ANY_KIND) {
             let error = ConfigError { path, message: format!("this model sends no \"{kind}\" messages") };
             return Err(InvalidSetting { error, names: known().collect() });
         }
@@ -423,7 +428,7 @@ fn validate_bounds(check: &CheckSpec) -> Result<(), (String, Vec<String>)> {
             Err((format!("unknown metric \"{name}\"; run `squall list metrics` for all names"), names))
         }
         CheckSpec::Metric(name, ..)
-            if metric::quantity(name).is_some_and(|own| own.scope == metric::Scope::Study) =>
+            if metric::quantity(name).is_some_and(|own| own.scope == declaration::Scope::Study) =>
         {
             plain("only `compare`, `sweep` and `capacity` measure this metric; use the check `Objective`")
         }
@@ -492,7 +497,7 @@ fn validate_checks(scenario: &Scenario) -> Result<(), InvalidSetting> {
     }
     if let Expect::Violates { check, share } = &scenario.expect {
         let is_of_program =
-            check == models::__private::external::CHECK && scenario.model.external().is_some();
+            check == models::interface::external::CHECK && scenario.model.external().is_some();
         if !names.contains(check) && !is_of_program {
             let message =
                 format!("check: this scenario has no check \"{check}\"; use one of {}", names.join(", "));

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{SimDuration, Time};
 
 use crate::format::schema::{CheckSpec, Scenario};
@@ -14,7 +14,7 @@ use crate::runner::verdicts::run_checks;
 
 /// Evaluates each such check that failed again, without the reads that came too soon after a fault. A failure that
 /// remains keeps its original witness, which is the one that a replay shows.
-pub(crate) fn count_from_last_fault(scenario: &Scenario, outcome: &mut Outcome) {
+pub fn count_from_last_fault(scenario: &Scenario, outcome: &mut Outcome) {
     // The checks of an audit trail wait for the last fault by themselves.
     if scenario.model.get().contract().is_some() {
         return;

@@ -4,8 +4,9 @@
 
 use std::collections::BTreeSet;
 
-use models::__private::{Deadlock, Deadlocks};
-use sim_core::__private::{DeadlockReport, Record, Series};
+use models::interface::deadlock::{Deadlock, Deadlocks};
+use sim_core::records::series::Series;
+use sim_core::records::{DeadlockReport, Record};
 use sim_core::{Measure, Peer, SimDuration, Time};
 
 use crate::format::schema::Scenario;

@@ -2,9 +2,15 @@
 
 use std::any::TypeId;
 
-use models::__private::{Capabilities, External, Promise, Runnable, SpanKind, compat};
-use models::{Cluster, Delays, Knob, Model};
-use sim_core::__private::{ClientConfig, Contract, MethodNames};
+use models::interface::capabilities::Capabilities;
+use models::interface::external::External;
+use models::interface::progress::Promise;
+use models::interface::runnable::Runnable;
+use models::interface::spans::SpanKind;
+use models::interface::{Cluster, Delays, Knob, Model};
+use sim_core::clients::ClientConfig;
+use sim_core::records::audit::Contract;
+use sim_core::records::terminology::MethodNames;
 use sim_core::{Call, ConsistencyLevel, NetworkConfig, Node, SimDuration, Terminology, TraceSpan};
 
 use crate::format::schema::{AnyModel, ModelConstants};
@@ -28,7 +34,7 @@ impl<M: Model> AnyModel for M {
         Model::validate_network(self, network)
     }
     fn validate_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
-        compat::check_clients(self, cluster, clients)
+        Model::capabilities(self).clients.map_or(Ok(()), |rules| rules.check_clients(cluster, clients))
     }
     fn validate_versions(&self) -> Result<(), (String, String)> {
         Model::validate_versions(self)
@@ -45,8 +51,8 @@ impl<M: Model> AnyModel for M {
     fn doubtful(&self) -> Option<(&'static str, String)> {
         Model::doubtful(self)
     }
-    fn doubtful_fault(&self, cluster: &Cluster, fault: &sim_core::__private::Fault) -> Option<String> {
-        compat::fault_warning(self, cluster, fault)
+    fn doubtful_fault(&self, cluster: &Cluster, fault: &sim_core::faults::Fault) -> Option<String> {
+        Model::capabilities(self).faults?.warning(cluster, fault)
     }
     fn has_planned_stops(&self) -> bool {
         Model::has_planned_stops(self)

@@ -3,8 +3,9 @@
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use checks::verdict::Verdict;
-use sim_core::__private::{Change, Record};
 use sim_core::Time;
+use sim_core::faults::intervention::Change;
+use sim_core::records::Record;
 
 use crate::format::escape::shortened;
 use crate::format::schema::{CheckSpec, Scenario};
@@ -19,9 +20,9 @@ use crate::syntax::nearest;
 
 /// The failure that a modified scenario must reproduce.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct FailureSignature {
+pub struct FailureSignature {
     /// Name of the failing check.
-    pub(crate) check: String,
+    pub check: String,
     /// The kind of violation, such as an invariant's name or a panic's source line. With `None`, the default for
     /// linearizability, any anomaly counts as the same failure.
     anomaly: Option<String>,
@@ -32,7 +33,7 @@ const UNNAMED_ANOMALY: &str = "not linearizable";
 
 impl FailureSignature {
     /// Requires the anomaly of `check` even for linearizability, if it has a name, such as a stale read.
-    pub(crate) fn require_anomaly_of(&mut self, check: &CheckResult) {
+    pub fn require_anomaly_of(&mut self, check: &CheckResult) {
         if let Verdict::Fail(witness) = &check.verdict
             && witness.anomaly != UNNAMED_ANOMALY
         {
@@ -40,12 +41,12 @@ impl FailureSignature {
         }
     }
 
-    pub(crate) fn matches(&self, check: &str, anomaly: &str) -> bool {
+    pub fn matches(&self, check: &str, anomaly: &str) -> bool {
         self.check == check && self.anomaly.as_deref().is_none_or(|expected| expected == anomaly)
     }
 
     /// Returns the result of the check that has this failure in `outcome`.
-    pub(crate) fn find<'o>(&self, outcome: &'o Outcome) -> Option<&'o CheckResult> {
+    pub fn find<'o>(&self, outcome: &'o Outcome) -> Option<&'o CheckResult> {
         outcome.checks.iter().find(|check| match &check.verdict {
             Verdict::Fail(witness) => self.matches(&check.name, &witness.anomaly),
             _ => false,
@@ -67,7 +68,7 @@ const SEARCH_EVENTS: u64 = 4_000_000;
 const LONG_EVENTS: u64 = 50_000;
 
 /// Formats a failed check's result as the title of a generated scenario that reproduces it.
-pub(crate) fn failure_title(check: &CheckResult) -> String {
+pub fn failure_title(check: &CheckResult) -> String {
     shortened(&format!("{}: {}", check.name, check.detail), TITLE_MAX).into_owned()
 }
 
@@ -75,7 +76,7 @@ pub(crate) fn failure_title(check: &CheckResult) -> String {
 const TITLE_MAX: usize = 160;
 
 /// Validates a scenario that a search has modified. Returns the error message if it is invalid.
-pub(crate) fn validation_error(scenario: &Scenario) -> Option<String> {
+pub fn validation_error(scenario: &Scenario) -> Option<String> {
     match catch(|| world_config::validate(scenario)) {
         Ok(valid) => valid.err().map(|wrong| {
             format!("{}: {}", crate::catalog::field_paths::standard(&wrong.error.path), wrong.error.message)
@@ -88,26 +89,26 @@ pub(crate) fn validation_error(scenario: &Scenario) -> Option<String> {
 pub(crate) type Listener<'a> = dyn Fn(&Scenario, u64, &Outcome, u64) + Sync + 'a;
 
 /// Runs modified scenarios and tests whether they reproduce a given failure.
-pub(crate) struct FailureOracle<'a> {
-    pub(crate) seed: u64,
-    pub(crate) target: FailureSignature,
+pub struct FailureOracle<'a> {
+    pub seed: u64,
+    pub target: FailureSignature,
     /// True if the check bounds an aggregate over all operations, such as a success rate. With only a few operations,
     /// such a check could fail without any bug.
-    pub(crate) is_aggregate: bool,
+    pub is_aggregate: bool,
     /// True if a correct system passes the check under any faults, so that a search may add some.
-    pub(crate) is_safety: bool,
+    pub is_safety: bool,
     /// True if the nodes are processes, so that a search can afford hundreds of runs at most.
-    pub(crate) is_costly: bool,
+    pub is_costly: bool,
     /// True if a check's deadline also counts from the last fault. See [`FailureOracle::keep_clear_of_faults`].
-    pub(crate) is_clear_of_faults: bool,
+    pub is_clear_of_faults: bool,
     /// Event limit for each candidate run.
-    pub(crate) events_max: u64,
+    pub events_max: u64,
     /// Event count of the smallest failing run so far.
-    pub(crate) size: u64,
-    pub(crate) runs: AtomicU64,
-    pub(crate) stop: &'a AtomicBool,
+    pub size: u64,
+    pub runs: AtomicU64,
+    pub stop: &'a AtomicBool,
     /// Called for each run that reproduces the failure, on the thread that made the run.
-    pub(crate) on_reproduced: Option<&'a Listener<'a>>,
+    pub on_reproduced: Option<&'a Listener<'a>>,
 }
 
 impl<'a> FailureOracle<'a> {
@@ -116,7 +117,7 @@ impl<'a> FailureOracle<'a> {
     ///
     /// # Errors
     /// No check fails, or the named check does not fail.
-    pub(crate) fn of(
+    pub fn of(
         loaded: &ValidScenario,
         seed: u64,
         check: Option<&str>,
@@ -183,44 +184,44 @@ impl<'a> FailureOracle<'a> {
 
     /// If the failure of `outcome` remains after its faults have ended, requires that of every run. Otherwise a longer
     /// fault or an earlier read could turn it into a missed deadline that a correct system shows too.
-    pub(crate) fn keep_clear_of_faults(&mut self, scenario: &Scenario, outcome: &Outcome) {
+    pub fn keep_clear_of_faults(&mut self, scenario: &Scenario, outcome: &Outcome) {
         let mut recounted = outcome.clone();
         count_from_last_fault(scenario, &mut recounted);
         self.is_clear_of_faults = self.is_reproduced(&recounted);
     }
 
     /// Returns how many runs fit in `SEARCH_EVENTS`, clamped between 1 and `max_runs`.
-    pub(crate) fn run_budget(&self, max_runs: u64) -> u64 {
+    pub fn run_budget(&self, max_runs: u64) -> u64 {
         (SEARCH_EVENTS / self.size.max(1)).clamp(1, max_runs)
     }
 
     /// Returns whether runs are so slow that only the most effective shrinking steps are worthwhile.
-    pub(crate) fn is_long(&self) -> bool {
+    pub fn is_long(&self) -> bool {
         self.size > LONG_EVENTS
     }
 
     /// Returns whether `scenario` is valid and reproduces the failure. Always false once the search is interrupted.
-    pub(crate) fn fails(&self, scenario: &Scenario) -> bool {
+    pub fn fails(&self, scenario: &Scenario) -> bool {
         self.fails_with(scenario, self.seed)
     }
 
     /// Like `fails`, but with the given seed.
-    pub(crate) fn fails_with(&self, scenario: &Scenario, seed: u64) -> bool {
+    pub fn fails_with(&self, scenario: &Scenario, seed: u64) -> bool {
         self.outcome(scenario, seed, self.events_max).is_some_and(|outcome| self.is_reproduced(&outcome))
     }
 
     /// Returns whether the search is interrupted.
-    pub(crate) fn is_stopped(&self) -> bool {
+    pub fn is_stopped(&self) -> bool {
         self.stop.load(Ordering::Relaxed)
     }
 
     /// Returns whether `outcome` contains the target failure.
-    pub(crate) fn is_reproduced(&self, outcome: &Outcome) -> bool {
+    pub fn is_reproduced(&self, outcome: &Outcome) -> bool {
         self.target.find(outcome).is_some()
     }
 
     /// Runs `scenario` for at most `events_max` events. Returns `None` if it is invalid or the search is interrupted.
-    pub(crate) fn outcome(&self, scenario: &Scenario, seed: u64, events_max: u64) -> Option<Outcome> {
+    pub fn outcome(&self, scenario: &Scenario, seed: u64, events_max: u64) -> Option<Outcome> {
         if self.is_stopped() || validation_error(scenario).is_some() {
             return None;
         }
@@ -239,13 +240,13 @@ impl<'a> FailureOracle<'a> {
     }
 
     /// Runs `scenario` and returns its record, plus the messages that the network dropped or duplicated.
-    pub(crate) fn run_with_changes(&self, scenario: &Scenario) -> (Record, Vec<Change>) {
+    pub fn run_with_changes(&self, scenario: &Scenario) -> (Record, Vec<Change>) {
         self.runs.fetch_add(1, Ordering::Relaxed);
         run_with_message_log(scenario, self.seed)
     }
 
     /// Returns the history indexes of the operations that demonstrate the failure (its witness).
-    pub(crate) fn witness_entries<'o>(&self, outcome: &'o Outcome) -> &'o [usize] {
+    pub fn witness_entries<'o>(&self, outcome: &'o Outcome) -> &'o [usize] {
         match self.target.find(outcome) {
             Some(CheckResult { verdict: Verdict::Fail(witness), .. }) => &witness.entries,
             _ => &[],
@@ -253,12 +254,12 @@ impl<'a> FailureOracle<'a> {
     }
 
     /// Runs `scenario` and returns the time of the last event in the failure's witness.
-    pub(crate) fn failure_time(&self, scenario: &Scenario) -> Option<Time> {
+    pub fn failure_time(&self, scenario: &Scenario) -> Option<Time> {
         self.failure_time_in(&self.outcome(scenario, self.seed, self.events_max)?)
     }
 
     /// Like `failure_time`, for a finished run. Returns `None` if it does not fail, or not at a specific time.
-    pub(crate) fn failure_time_in(&self, outcome: &Outcome) -> Option<Time> {
+    pub fn failure_time_in(&self, outcome: &Outcome) -> Option<Time> {
         self.target.find(outcome)?;
         let ended = |index: &usize| {
             let entry = outcome.record.history.entries.get(*index)?;

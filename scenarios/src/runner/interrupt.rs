@@ -2,7 +2,8 @@
 
 use std::sync::{Arc, LazyLock};
 
-use sim_core::__private::{Outliner, ProgressHandle};
+use sim_core::engine::limits::ProgressHandle;
+use sim_core::engine::observer::outline::Outliner;
 
 use super::driver::{run_outlined, run_to_end};
 use super::{Outcome, RunOptions, or_panic, with_scenario_id};
@@ -16,7 +17,7 @@ pub fn interrupt_runs() {
 }
 
 /// Like [`super::attempt`], with an optional outliner.
-pub(crate) fn attempt(loaded: &ValidScenario, seed: u64, outliner: Option<&mut dyn Outliner>) -> Outcome {
+pub fn attempt(loaded: &ValidScenario, seed: u64, outliner: Option<&mut dyn Outliner>) -> Outcome {
     or_panic(loaded, seed, || {
         let (scenario, pulse) = (&loaded.scenario, Some(&*SHARED_PULSE));
         let record = match outliner {

@@ -9,7 +9,7 @@ use crate::runner::driver::drive_until_panic;
 
 /// Repeats a run up to its violation, and returns the nodes and log entries that the invariants report. The result is
 /// empty if no invariant failed.
-pub(crate) fn involved(loaded: &ValidScenario, outcome: &Outcome) -> Involved {
+pub fn involved(loaded: &ValidScenario, outcome: &Outcome) -> Involved {
     let (scenario, record) = (&loaded.scenario, &outcome.record);
     let name = CheckSpec::Invariants.name();
     let has_failed = outcome.checks.iter().any(|check| check.name == name && check.verdict.is_fail());

@@ -2,12 +2,12 @@
 //!
 //! A value is applied like a `--set` line, to the text of the model alone.
 //!
-//! [`Model::knobs`]: models::Model::knobs
+//! [`Model::knobs`]: models::interface::Model::knobs
 
 use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
 
-use models::Knob;
+use models::interface::Knob;
 use sim_core::Describe as _;
 
 use crate::format::schema::{ModelSpec, Scenario, registry};
@@ -20,7 +20,7 @@ const MODEL: &str = "model.";
 
 /// The settings of one scenario that a hunt may vary.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Knobs {
+pub struct Knobs {
     settings: Vec<Setting>,
     declares_nodes: bool,
     /// The scenario's own model, as text.
@@ -31,9 +31,9 @@ pub(crate) struct Knobs {
 
 /// A knob: one setting that a hunt may vary, or several that move together.
 #[derive(Clone, Debug)]
-pub(crate) struct Setting {
+pub struct Setting {
     /// At least one choice. Each differs from the scenario's own values, and is valid with its other settings.
-    pub(crate) values: Vec<Vec<Line>>,
+    pub values: Vec<Vec<Line>>,
     /// The scenario's own values.
     own: Vec<Line>,
 }
@@ -47,7 +47,7 @@ impl Knobs {
     ///
     /// # Errors
     /// The model declares a setting that it does not have, or a value of the wrong type.
-    pub(crate) fn of(scenario: &Scenario, set: &[String]) -> Result<Knobs, String> {
+    pub fn of(scenario: &Scenario, set: &[String]) -> Result<Knobs, String> {
         let (name, model) = (scenario.model.name(), scenario.model.get());
         let declared = model.knobs(&scenario.cluster.machines());
         let has_nodes = declared.iter().flat_map(Knob::settings).any(|(path, _)| path == Knob::NODES);
@@ -67,18 +67,18 @@ impl Knobs {
         Ok(knobs)
     }
 
-    pub(crate) fn list(&self) -> &[Setting] {
+    pub fn list(&self) -> &[Setting] {
         &self.settings
     }
 
     /// Returns whether the model decides the sizes of its cluster: it declares them, or its nodes are not all alike.
-    pub(crate) fn declares_nodes(&self) -> bool {
+    pub fn declares_nodes(&self) -> bool {
         self.declares_nodes
     }
 
     /// Gives the scenario its original model and number of nodes, and then each choice: an index in [`Knobs::list`], and
     /// one in that setting's values. Skips a choice that makes the scenario invalid after the earlier ones.
-    pub(crate) fn turn(&self, scenario: &mut Scenario, choices: &[(usize, usize)]) {
+    pub fn turn(&self, scenario: &mut Scenario, choices: &[(usize, usize)]) {
         if self.settings.is_empty() {
             return;
         }
@@ -102,7 +102,7 @@ impl Knobs {
 
     /// Turns each knob to the declared value that it has in `saved`, an earlier run of the model. Any other value in
     /// `saved` came from a scenario that has changed since, so the current value stays.
-    pub(crate) fn restore(&self, scenario: &mut Scenario, saved: &Scenario) {
+    pub fn restore(&self, scenario: &mut Scenario, saved: &Scenario) {
         let (wanted, mut choices) = (Values::of(saved), Vec::new());
         for (index, setting) in self.settings.iter().enumerate() {
             let is_saved = |value: &usize| {
@@ -116,7 +116,7 @@ impl Knobs {
     }
 
     /// Returns the knobs in which `run` differs from the original scenario, as (path, original value, value in `run`).
-    pub(crate) fn changed(&self, run: &Scenario) -> Vec<(&'static str, String, String)> {
+    pub fn changed(&self, run: &Scenario) -> Vec<(&'static str, String, String)> {
         if self.settings.is_empty() {
             return Vec::new();
         }
@@ -177,7 +177,7 @@ impl Knobs {
 }
 
 /// Returns whether one of the `--set` lines addresses the setting at `path`, a part of it, or a value that contains it.
-pub(crate) fn is_set(set: &[String], path: &str) -> bool {
+pub fn is_set(set: &[String], path: &str) -> bool {
     let wanted = path_steps(path);
     set.iter().any(|line| {
         let written = line.split('=').next().unwrap_or_default().trim_end_matches('+');
@@ -238,7 +238,7 @@ fn full_path(model: &str, path: &str) -> &'static str {
 }
 
 /// Stores a path once and for good, because the released `Changed` holds a `&'static str`.
-pub(crate) fn interned(path: String) -> &'static str {
+pub fn interned(path: String) -> &'static str {
     static PATHS: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
     let mut paths = PATHS.lock().unwrap_or_else(PoisonError::into_inner);
     let path = paths.get(path.as_str()).copied().unwrap_or_else(|| path.leak());

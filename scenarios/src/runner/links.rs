@@ -5,7 +5,7 @@ use sim_core::LinkConfig;
 use crate::format::schema::Scenario;
 
 /// Returns the scenario with all network latencies multiplied by `factor`.
-pub(crate) fn with_latency(scenario: &Scenario, factor: f64) -> Scenario {
+pub fn with_latency(scenario: &Scenario, factor: f64) -> Scenario {
     let mut scenario = with_links(scenario, |link| link.latency = link.latency.times(factor));
     if let Some(topology) = &mut scenario.network.topology {
         let distances = topology.rtt.iter_mut().chain(&mut topology.one_way);
@@ -15,7 +15,7 @@ pub(crate) fn with_latency(scenario: &Scenario, factor: f64) -> Scenario {
 }
 
 /// Returns the scenario with `change` applied to its default link and to the links of its topology.
-pub(crate) fn with_links(scenario: &Scenario, mut change: impl FnMut(&mut LinkConfig)) -> Scenario {
+pub fn with_links(scenario: &Scenario, mut change: impl FnMut(&mut LinkConfig)) -> Scenario {
     let mut scenario = scenario.clone();
     change(&mut scenario.network.link);
     if let Some(topology) = &mut scenario.network.topology {

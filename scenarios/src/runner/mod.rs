@@ -2,38 +2,44 @@
 //!
 //! Submodules also replay and record a run, check its determinism, and catch a model's panics.
 
-pub(crate) mod caveats;
-pub(crate) mod convergence_sampler;
-pub(crate) mod deadlines;
+pub mod caveats;
+pub mod convergence_sampler;
+pub mod deadlines;
 pub(crate) mod deadlocks;
-pub(crate) mod determinism;
-pub(crate) mod driver;
+pub mod determinism;
+pub mod driver;
 mod dyn_model;
-pub(crate) mod failure_predicate;
-pub(crate) mod interrupt;
-pub(crate) mod involved;
-pub(crate) mod knobs;
+pub mod failure_predicate;
+pub mod interrupt;
+pub mod involved;
+pub mod knobs;
 #[cfg(test)]
 mod laws;
-pub(crate) mod links;
+pub mod links;
 pub(crate) mod malloc_warmup;
-pub(crate) mod objectives;
-pub(crate) mod panics;
-pub(crate) mod parallel;
+pub mod objectives;
+pub mod panics;
+pub mod parallel;
 pub(crate) mod probe;
-pub(crate) mod recording;
-pub(crate) mod replay;
-pub(crate) mod runtime;
+pub mod recording;
+pub mod replay;
+pub mod runtime;
 mod truncated_run;
-pub(crate) mod verdicts;
+pub mod verdicts;
 
 use std::sync::Arc;
 
-use checks::__private::{Measured, SteadyState, metric, steady_state};
-use checks::Metrics;
+use checks::metric::unfinished::Measured;
+use checks::metric::{self, Metrics};
+use checks::stats::warm_up::{SteadyState, steady_state};
 use checks::verdict::Verdict;
 use serde_json::{Value, json};
-use sim_core::__private::{Abort, AnyNode, Change, DynObserver, Outliner, Roles};
+use sim_core::engine::nodes::any_node::AnyNode;
+use sim_core::engine::observer::DynObserver;
+use sim_core::engine::observer::outline::Outliner;
+use sim_core::faults::intervention::Change;
+use sim_core::records::Abort;
+use sim_core::records::terminology::Roles;
 use sim_core::{Peer, Time};
 
 use crate::format::limits::{self, ProgressHandle};
@@ -42,7 +48,7 @@ use crate::format::validated::{ValidScenario, format_range};
 use caveats::Caveat;
 use panics::{Panic, catch};
 
-pub use sim_core::__private::{Injection, Record};
+pub use sim_core::records::{Injection, Record};
 
 pub use crate::runner::verdicts::CheckResult;
 
@@ -81,7 +87,7 @@ impl Outcome {
             .then(|| format!("but \"{check}\" is expected to fail on {} of seeds", format_range(*min, *max)))
     }
 
-    pub(crate) fn of(loaded: &ValidScenario, record: Record, options: &RunOptions) -> Outcome {
+    pub fn of(loaded: &ValidScenario, record: Record, options: &RunOptions) -> Outcome {
         let mut outcome = Outcome::judged(loaded, record, options);
         outcome.caveats.extend(loaded.warnings.iter().cloned().map(Caveat::Setting));
         outcome
@@ -117,7 +123,7 @@ impl Outcome {
             record.violation.iter_mut().for_each(|violation| violation.detail.clone_from(&broken.detail));
             // The capsule of a crash allows any share, and its run exits with 1.
             let least = |share: (sim_core::Ratio, sim_core::Ratio)| {
-                if broken.name == models::__private::external::CHECK { share.0 } else { share.1 }
+                if broken.name == models::interface::external::CHECK { share.0 } else { share.1 }
             };
             let is_expected = matches!(loaded.expects(), Expect::Violates { check, share }
                 if check == broken.name && broken.verdict.is_fail() && least(share).get() > 0.0);
@@ -159,7 +165,7 @@ impl Outcome {
     }
 
     /// Returns the outcome of a run that has no metrics, because it did not reach its end.
-    pub(crate) fn cut_short(record: Record, checks: Vec<CheckResult>) -> Outcome {
+    pub fn cut_short(record: Record, checks: Vec<CheckResult>) -> Outcome {
         let (metrics, upper_bounds) = Default::default();
         Outcome { record, checks, metrics, as_expected: false, upper_bounds, caveats: Vec::new() }
     }
@@ -444,13 +450,13 @@ fn record_by(loaded: &ValidScenario, seed: u64, whole: impl FnOnce() -> Record) 
 }
 
 /// Sets the scenario's name and hash in a record.
-pub(crate) fn with_scenario_id(loaded: &ValidScenario, mut record: Record) -> Record {
+pub fn with_scenario_id(loaded: &ValidScenario, mut record: Record) -> Record {
     (record.scenario, record.scenario_hash) = (loaded.name.clone(), loaded.hash.clone());
     record
 }
 
 /// Like [`attempt`], but with an outliner.
-pub(crate) fn attempt_outlined(loaded: &ValidScenario, seed: u64, outliner: &mut dyn Outliner) -> Outcome {
+pub fn attempt_outlined(loaded: &ValidScenario, seed: u64, outliner: &mut dyn Outliner) -> Outcome {
     or_panic(loaded, seed, || {
         let record = driver::run_outlined(&loaded.scenario, seed, None, outliner);
         Outcome::of(loaded, with_scenario_id(loaded, record), &RunOptions::default())
@@ -458,11 +464,7 @@ pub(crate) fn attempt_outlined(loaded: &ValidScenario, seed: u64, outliner: &mut
 }
 
 /// Like [`attempt`], but with an observer.
-pub(crate) fn run_observed(
-    loaded: &ValidScenario,
-    seed: u64,
-    observer: &mut dyn DynObserver<AnyNode>,
-) -> Outcome {
+pub fn run_observed(loaded: &ValidScenario, seed: u64, observer: &mut dyn DynObserver<AnyNode>) -> Outcome {
     let scenario = &loaded.scenario;
     or_panic(loaded, seed, || {
         let record = driver::drive(scenario, scenario.model.get(), seed, Time::NEVER, Some(observer));

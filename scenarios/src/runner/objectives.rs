@@ -1,10 +1,10 @@
 //! Error budget reports: how much of each service level objective's budget a run spent, and on which causes.
 
-use checks::__private::{
-    BudgetReport, BurnWindow, Cause, Goal, PlannedWork, budget_report, burn_windows, periods,
-};
+use checks::properties::bounds::{BurnWindow, Goal, burn_windows, periods};
+use checks::properties::error_budget::{BudgetReport, Cause, PlannedWork, budget_report};
 use serde_json::{Value, json};
-use sim_core::__private::{Record, Roles};
+use sim_core::records::Record;
+use sim_core::records::terminology::Roles;
 use sim_core::{Peer, RoleClass, SimDuration, Time};
 
 use crate::format::schema::{CheckSpec, Scenario};

@@ -9,8 +9,9 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Once, OnceLock};
 
 use checks::verdict::{Verdict, Witness};
-use sim_core::__private::{Abort, Record, source_line};
 use sim_core::Peer;
+use sim_core::nodes::tasks::source_line;
+use sim_core::records::{Abort, Record};
 
 use crate::format::escape::{panic_message, shortened};
 use crate::runner::verdicts::CheckResult;
@@ -23,7 +24,7 @@ const MESSAGE_MAX: usize = 400;
 
 /// A caught panic.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Panic {
+pub struct Panic {
     /// Source location, as `file:line`.
     line: String,
     /// The message, on one line.
@@ -101,7 +102,6 @@ pub(crate) fn isolated(isolate: Isolate<'_>, work: &mut dyn FnMut()) {
 }
 
 /// Installs the hook that notes the line of a panic, unless it is in place. The first `filter` applies from then on.
-#[doc(hidden)]
 pub fn install_hook(filter: Option<&'static dyn Filter>) {
     static INSTALLED: Once = Once::new();
     // If panics abort, as in the player, they cannot be caught. Install no hook, so that the existing hook still gets

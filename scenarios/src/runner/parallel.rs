@@ -32,7 +32,7 @@ pub fn par_find_first<T: Sync>(mut items: Vec<T>, passes: impl Fn(&T) -> bool + 
 }
 
 /// Filters `items` in parallel, preserving their order.
-pub(crate) fn par_filter<T: Sync>(items: Vec<T>, passes: impl Fn(&T) -> bool + Sync) -> Vec<T> {
+pub fn par_filter<T: Sync>(items: Vec<T>, passes: impl Fn(&T) -> bool + Sync) -> Vec<T> {
     let passed = par_map(&items, passes);
     items.into_iter().zip(passed).filter_map(|(item, passed)| passed.then_some(item)).collect()
 }

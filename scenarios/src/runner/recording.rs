@@ -6,13 +6,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use checks::__private::outage;
+use checks::metric::availability::outage;
 use checks::verdict::Verdict;
-use models::StateView;
-use sim_core::__private::{
-    AnyNode, ErasedObserver, NODES_MAX, ProcessEvent, ProgressHandle, Record, Recorder, RecordingRange,
-    StateSnapshot,
-};
+use models::interface::StateView;
+use sim_core::engine::limits::ProgressHandle;
+use sim_core::engine::nodes::any_node::AnyNode;
+use sim_core::engine::observer::ErasedObserver;
+use sim_core::observers::recording::{NODES_MAX, Recorder, RecordingRange, StateSnapshot};
+use sim_core::records::{ProcessEvent, Record};
 use sim_core::{Key, Load, Peer, SimDuration, Time};
 
 use crate::format::schema::CheckSpec;
@@ -23,7 +24,7 @@ use crate::runner::involved::involved;
 use crate::runner::verdicts::CheckResult;
 use crate::runner::{Outcome, PartialRun, RunOptions, judge_interruptible, record_by, run_interruptible};
 
-pub use sim_core::__private::{Annotations, Recording};
+pub use sim_core::observers::recording::{Annotations, Recording};
 
 /// Maximum number of events in a recording.
 const EVENTS_MAX: usize = 120_000;
@@ -244,8 +245,9 @@ fn keys(outcome: &Outcome) -> Vec<Option<Key>> {
 mod tests {
     use std::cell::Cell;
 
-    use sim_core::__private::{AnyNode, RecordingRange, StateSnapshot};
     use sim_core::Time;
+    use sim_core::engine::nodes::any_node::AnyNode;
+    use sim_core::observers::recording::{RecordingRange, StateSnapshot};
 
     use super::{inspector, repeat};
     use crate::resolve::load;

@@ -3,8 +3,9 @@
 use std::io::{self, Write};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use sim_core::__private::{Record, TraceLine};
 use sim_core::Time;
+use sim_core::observers::trace::TraceLine;
+use sim_core::records::Record;
 
 use crate::format::build_id::program;
 use crate::format::escape::{escaped_json, file_argument, panic_message, quoted, visible};
@@ -99,7 +100,7 @@ pub fn follow(loaded: &ValidScenario, seed: u64, visit: &mut dyn FnMut(&TraceLin
 }
 
 /// Returns a run's trace up to `until`, or up to a panic.
-pub(crate) fn lines(loaded: &ValidScenario, seed: u64, until: Time) -> Vec<TraceLine> {
+pub fn lines(loaded: &ValidScenario, seed: u64, until: Time) -> Vec<TraceLine> {
     let mut lines = Vec::new();
     traced(drive_until_panic, loaded, seed, (Time::ZERO, until), |line| lines.push(line));
     lines

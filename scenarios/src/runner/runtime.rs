@@ -3,10 +3,13 @@
 use std::ops::ControlFlow;
 use std::panic::{self, AssertUnwindSafe};
 
-use models::__private::{FaultReach, Hosting};
-use sim_core::__private::{
-    AnyNode, Effect, Fault, MachineEvent, PlannedFault, Step, TaskDelay, TaskEvent, Trigger, TriggerCondition,
-};
+use models::interface::runtime::{FaultReach, Hosting};
+use sim_core::engine::nodes::any_node::AnyNode;
+use sim_core::engine::observer::Step;
+use sim_core::faults::{Fault, PlannedFault, Trigger, TriggerCondition};
+use sim_core::nodes::Effect;
+use sim_core::nodes::machine::MachineEvent;
+use sim_core::nodes::tasks::{TaskDelay, TaskEvent};
 use sim_core::{Crash, Observer, Ratio, Violation};
 
 use crate::format::schema::{AnyModel, Scenario};
@@ -14,7 +17,7 @@ use crate::runner::panics;
 
 /// An observer that lists the delays of tasks.
 #[derive(Default)]
-pub(crate) struct DelayLog(pub(crate) Vec<TaskDelay>);
+pub struct DelayLog(pub Vec<TaskDelay>);
 
 /// Calls `work`, which advances a run from its start, in the surroundings that the model needs.
 pub(super) fn host(
@@ -24,7 +27,7 @@ pub(super) fn host(
     work: &mut dyn FnMut(),
 ) {
     #[cfg(feature = "programs")]
-    programs::__private::secrets::await_logs(scenario.faults.iter().flat_map(awaited_logs));
+    programs::secrets::await_logs(scenario.faults.iter().flat_map(awaited_logs));
     let Some(runtime) = model.capabilities().runtime else { return work() };
     // The nodes format their logs only for an observer.
     let is_observed = is_observed || scenario.faults.iter().any(waits_for_log);
@@ -36,7 +39,7 @@ pub(super) fn host(
 }
 
 /// Makes a run. Makes it again if the first use of a static may have changed it.
-pub(crate) fn warmed<T>(scenario: &Scenario, run: &mut dyn FnMut() -> T) -> T {
+pub fn warmed<T>(scenario: &Scenario, run: &mut dyn FnMut() -> T) -> T {
     let Some(runtime) = scenario.model.runtime() else { return run() };
     let mut result = None;
     runtime.repeat_if_cold(&mut || result = Some(panic::catch_unwind(AssertUnwindSafe(&mut *run))));
@@ -81,7 +84,7 @@ fn acts_on_disk(fault: &Fault) -> bool {
 }
 
 impl Observer<AnyNode> for DelayLog {
-    fn on_engine_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
         for effect in step.effects {
             if let Effect::Machine(event) = effect
                 && let MachineEvent::Task(_, TaskEvent::Delayed(delay)) = &**event

@@ -1,6 +1,6 @@
 //! Makes an interrupted run reproducible by giving its scenario an event limit that stops at the same point.
 
-use sim_core::__private::{Limit, Record};
+use sim_core::records::{Limit, Record};
 
 use crate::format::validated::ValidScenario;
 

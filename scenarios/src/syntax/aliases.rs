@@ -3,7 +3,7 @@
 //! Each function follows the [`Shape`] of the value, because an alias means different things in different types:
 //! `least` stands for `min` in a concurrency limit, and for `minimum_calls` in a circuit breaker.
 
-use sim_core::__private::{Description, Member, Shape};
+use sim_core::types::describe::{Description, Member, Shape};
 
 use crate::syntax::error::ParseError;
 use crate::syntax::path::{self, Segment, Step};
@@ -31,7 +31,7 @@ pub(super) fn standardize_change(
 
 /// Replaces the aliases in RON text with standard names, keeping the layout. Serializer output needs this, because
 /// serde's name for a field may be an alias.
-pub(crate) fn standard_text(text: &str, shape: Shape) -> String {
+pub fn standard_text(text: &str, shape: Shape) -> String {
     let mut renamer = Renamer::default();
     if parse::document(text, 0).and_then(|mut root| renamer.value(&mut root, shape)).is_err() {
         return text.to_string();
@@ -41,7 +41,7 @@ pub(crate) fn standard_text(text: &str, shape: Shape) -> String {
 
 /// Replaces the aliases in a field path with standard names. If `root` is given, the path may omit variant names, as an
 /// override's path can.
-pub(crate) fn standard_path(text: &str, root: Option<&Node>, shape: Shape) -> String {
+pub fn standard_path(text: &str, root: Option<&Node>, shape: Shape) -> String {
     let Ok(mut segments) = path::parse(text) else { return text.to_string() };
     let written = segments.clone();
     standardize_segments(&mut segments, root, shape);

@@ -1,7 +1,7 @@
 //! The comment with which a file opens, in each notation.
 
 /// The beginning of the comment that tells an editor a YAML file's schema.
-pub(crate) const MODELINE: &str = "yaml-language-server:";
+pub const MODELINE: &str = "yaml-language-server:";
 
 /// Returns the lines at the top of `text` that begin with `marker`, without it.
 pub(crate) fn opening<'a>(text: impl Iterator<Item = &'a str>, marker: &str) -> String {
@@ -26,7 +26,7 @@ pub(super) fn of_data(text: &str) -> String {
 }
 
 /// Puts `marker` before each line of a comment.
-pub(crate) fn marked(comment: &str, marker: &str) -> String {
+pub fn marked(comment: &str, marker: &str) -> String {
     let line = |line: &str| format!("{marker} {}", line.replace('\r', " ")).trim_end().to_string() + "\n";
     comment.lines().map(line).collect()
 }

@@ -15,21 +15,17 @@ use crate::syntax::error::{Mention, ParseError, kind_of};
 use crate::syntax::tree::{Kind, Name, Node, SourceSpan};
 
 /// Deserializes a value of type `T` from a syntax tree.
-pub(crate) fn read<T: DeserializeOwned>(root: &Node) -> Result<T, ParseError> {
+pub fn read<T: DeserializeOwned>(root: &Node) -> Result<T, ParseError> {
     T::deserialize(NodeDeserializer { node: root, name_consumed: false })
 }
 
 /// Deserializes the content of `node`, which must be the newtype variant `name`.
-pub(crate) fn read_variant<T: DeserializeOwned>(node: &Node, name: &str) -> Result<T, ParseError> {
+pub fn read_variant<T: DeserializeOwned>(node: &Node, name: &str) -> Result<T, ParseError> {
     NodeDeserializer::of(node).variant_of("", &[name])?.newtype_variant_seed(PhantomData)
 }
 
 /// Returns the name of the enum variant at `node`, which must be one of `variants`.
-pub(crate) fn variant_name<'a>(
-    node: &'a Node,
-    enum_name: &str,
-    variants: &[&str],
-) -> Result<&'a str, ParseError> {
+pub fn variant_name<'a>(node: &'a Node, enum_name: &str, variants: &[&str]) -> Result<&'a str, ParseError> {
     NodeDeserializer::of(node).variant_of(enum_name, variants).map(|variant| variant.name)
 }
 
@@ -45,21 +41,21 @@ thread_local! {
 ///
 /// # Errors
 /// `deserializer` is not this module's deserializer.
-pub(crate) fn tree_of<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Node, D::Error> {
+pub fn tree_of<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Node, D::Error> {
     deserializer.deserialize_newtype_struct(RAW_NODE_TOKEN, IgnoredAny)?;
     HANDED.take().ok_or_else(|| serde::de::Error::custom("this is read from scenario text only"))
 }
 
 /// Converts a `ParseError` to any serde error type. If the target type is `ParseError` again, the source span is
 /// preserved.
-pub(crate) fn raise<E: serde::de::Error>(problem: ParseError) -> E {
+pub fn raise<E: serde::de::Error>(problem: ParseError) -> E {
     let error = problem.to_string();
     problem.stash();
     E::custom(error)
 }
 
 /// Deserializes `node` with a custom function, such as one that serde's `remote` attribute derives.
-pub(crate) fn read_by<T>(
+pub fn read_by<T>(
     node: &Node,
     read: impl FnOnce(NodeDeserializer<'_>) -> Result<T, ParseError>,
 ) -> Result<T, ParseError> {
@@ -68,7 +64,7 @@ pub(crate) fn read_by<T>(
 
 /// A serde deserializer for one syntax node.
 #[derive(Clone, Copy)]
-pub(crate) struct NodeDeserializer<'a> {
+pub struct NodeDeserializer<'a> {
     node: &'a Node,
     /// True if the node's leading name was consumed as a variant name, so only the parenthesized content remains.
     name_consumed: bool,

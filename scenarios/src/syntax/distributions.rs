@@ -1,6 +1,6 @@
 //! Random durations in a syntax tree. An override of the `mean` scales one that has no such field, and keeps its shape.
 
-use sim_core::__private::Shape;
+use sim_core::types::describe::Shape;
 use sim_core::{Describe as _, Distribution, SimDuration};
 
 use crate::syntax::aliases::target_shape;

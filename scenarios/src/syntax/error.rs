@@ -5,15 +5,16 @@ use std::fmt;
 
 use indexmap::IndexSet;
 use serde::de::{Error, Expected, Unexpected};
-pub(crate) use sim_core::__private::nearest;
-use sim_core::__private::{Shape, Spelling};
+use sim_core::types::describe::Shape;
+use sim_core::types::describe_notes::Spelling;
+pub use sim_core::types::nearest::nearest;
 
 use crate::syntax::path::{Segment, Step};
 use crate::syntax::tree::{Kind, Node, SourceSpan};
 
 /// A parse or deserialization error with its location and hints. Boxed to keep `Result` small on the success path.
 #[derive(Clone, Debug)]
-pub(crate) struct ParseError(pub(crate) Box<Details>);
+pub struct ParseError(pub(crate) Box<Details>);
 
 /// The contents of a [`ParseError`].
 #[derive(Clone, Debug)]
@@ -66,12 +67,12 @@ impl Found {
 }
 
 /// Returns the noun for an enum in error messages: `CheckSpec` becomes "check".
-pub(crate) fn kind_of(enum_name: &str) -> String {
+pub fn kind_of(enum_name: &str) -> String {
     lowercase_words(enum_name.trim_end_matches("Spec"))
 }
 
 /// Splits a type's name into words: `PartitionShape` becomes "partition shape".
-pub(crate) fn lowercase_words(name: &str) -> String {
+pub fn lowercase_words(name: &str) -> String {
     let mut words = String::new();
     for letter in name.chars() {
         if letter.is_uppercase() && !words.is_empty() {

@@ -8,8 +8,8 @@
 //! and keys, `NaN` and `inf`. `print` serializes values back to text.
 
 mod aliases;
-pub(crate) mod comment;
-pub(crate) mod data;
+pub mod comment;
+pub mod data;
 mod de;
 mod diagnostic;
 pub(crate) mod distributions;
@@ -27,33 +27,33 @@ mod print;
 mod spellings;
 mod tree;
 pub(crate) mod variants;
-pub(crate) mod write;
+pub mod write;
 
-pub(crate) use aliases::{standard_path, standard_text};
-pub(crate) use de::{raise, read as read_at, read_by, read_variant, tree_of, variant_name};
+pub use aliases::{standard_path, standard_text};
+pub use de::{raise, read as read_at, read_by, read_variant, tree_of, variant_name};
 pub use diagnostic::Diagnostic;
-pub(crate) use error::{ParseError, kind_of, lowercase_words, nearest};
+pub use error::{ParseError, kind_of, lowercase_words, nearest};
 pub(crate) use hash_names::with_former_names;
 pub(crate) use notation::is_data;
 pub(crate) use outline::Item;
-pub(crate) use path::{Step, keyed, path_steps};
+pub use path::{Step, keyed, path_steps};
 pub(crate) use print::brief;
-pub(crate) use tree::{Kind, Name, Node, Source, SourceSpan};
+pub use tree::{Kind, Name, Node, Source, SourceSpan};
 pub(crate) use variants::variants;
 
 use std::borrow::Cow;
 
 use serde::de::DeserializeOwned;
-use sim_core::__private::Shape;
+use sim_core::types::describe::Shape;
 
 /// Deserializes a value from a syntax node. Returns `None` on any error.
-pub(crate) fn read_node<T: DeserializeOwned>(node: &Node) -> Option<T> {
+pub fn read_node<T: DeserializeOwned>(node: &Node) -> Option<T> {
     de::read(node).ok()
 }
 
 /// A syntax tree with its overrides applied and its aliases replaced by standard names, ready to be deserialized.
 #[derive(Debug)]
-pub(crate) struct Document {
+pub struct Document {
     sources: Vec<Source>,
     root: Node,
     shape: Shape,
@@ -74,7 +74,7 @@ struct Generated {
 impl Document {
     /// Parses `text` and applies `path=value` overrides. `origin` names the file in error messages, and `shape`
     /// describes the type that the text will be deserialized to.
-    pub(crate) fn parse(
+    pub fn parse(
         text: &str,
         origin: &str,
         shape: Shape,
@@ -212,7 +212,7 @@ impl Document {
         Ok(self)
     }
 
-    pub(crate) fn read<T: DeserializeOwned>(&self) -> Result<T, Box<Diagnostic>> {
+    pub fn read<T: DeserializeOwned>(&self) -> Result<T, Box<Diagnostic>> {
         de::read(&self.root).map_err(|problem| {
             let shape_at = |path: &mut [_]| aliases::standardize_segments(path, Some(&self.root), self.shape);
             let mut path = problem.segments();
@@ -224,7 +224,7 @@ impl Document {
 
     /// Builds a diagnostic for the field at `path`, or for its nearest ancestor in the text. `names` supplies "did you
     /// mean" suggestions.
-    pub(crate) fn error_at(&self, path: &str, message: &str, names: &[String]) -> Box<Diagnostic> {
+    pub fn error_at(&self, path: &str, message: &str, names: &[String]) -> Box<Diagnostic> {
         self.report(locate::problem(self, path, message, names))
     }
 
@@ -257,13 +257,13 @@ impl Document {
     }
 
     /// Returns the comment at the top of the file, without its markers.
-    pub(crate) fn opening_comment(&self) -> String {
+    pub fn opening_comment(&self) -> String {
         let Source { label, text } = &self.sources[0];
         if is_data(text, label) { comment::of_data(text) } else { comment::opening(text.lines(), "//") }
     }
 
     /// Returns a valid file as RON: its own text, or a translation with the opening comment.
-    pub(crate) fn to_ron(&self) -> Cow<'_, str> {
+    pub fn to_ron(&self) -> Cow<'_, str> {
         let Source { label, text } = &self.sources[0];
         if !is_data(text, label) {
             return text.into();
@@ -274,7 +274,7 @@ impl Document {
             .into()
     }
 
-    pub(crate) fn root(&self) -> &Node {
+    pub fn root(&self) -> &Node {
         &self.root
     }
 

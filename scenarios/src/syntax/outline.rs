@@ -1,7 +1,7 @@
 //! A syntax tree as plain data, for the player. The player then finds values by path, and parses no text.
 
 use serde::Serialize;
-use sim_core::__private::Shape;
+use sim_core::types::describe::Shape;
 
 use crate::syntax::aliases::{descend, standardize_segments};
 use crate::syntax::path::{self, Segment, Step};

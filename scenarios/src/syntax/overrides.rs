@@ -1,7 +1,7 @@
 //! Applies `path=value` overrides to the syntax tree before deserialization, so that errors can point into the
 //! override's text. `path+=value` appends to a list.
 
-use sim_core::__private::Shape;
+use sim_core::types::describe::Shape;
 
 use crate::syntax::aliases::{standardize_change, target_shape};
 use crate::syntax::error::{ParseError, nearest};

@@ -6,7 +6,7 @@ use serde::Serialize;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS), ts(rename = "PathStep"))]
 #[serde(untagged)]
-pub(crate) enum Step {
+pub enum Step {
     /// The name of a field, variant or map key.
     Name(String),
     /// A zero-based list index.
@@ -69,12 +69,12 @@ pub(crate) fn parse(text: &str) -> Result<Vec<Segment>, (usize, String)> {
 }
 
 /// Returns the components of a field path as text: `faults`, `[0]`, `duration`. A malformed path is one component.
-pub(crate) fn path_steps(text: &str) -> Vec<String> {
+pub fn path_steps(text: &str) -> Vec<String> {
     parse(text).map_or_else(|_| vec![text.to_string()], |all| all.iter().map(Segment::to_string).collect())
 }
 
 /// Appends a map's key to a path, in brackets unless the key is a plain word.
-pub(crate) fn keyed(path: &str, key: &str) -> String {
+pub fn keyed(path: &str, key: &str) -> String {
     let plain = !key.is_empty() && key.chars().all(|c| c.is_ascii_alphanumeric() || "_-/".contains(c));
     if plain && !key.starts_with(|c: char| c.is_ascii_digit()) {
         format!("{path}.{key}")

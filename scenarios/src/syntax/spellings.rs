@@ -2,8 +2,10 @@
 //!
 //! The translation happens in the tree, so types, hashes and conversions see only Squall's spelling.
 
-use sim_core::__private::{Member, Shape, Spelling, cores};
 use sim_core::SimDuration;
+use sim_core::types::describe::{Member, Shape};
+use sim_core::types::describe_notes::Spelling;
+use sim_core::types::quantity::cores;
 
 use crate::syntax::parse;
 use crate::syntax::tree::{Kind, Node};

@@ -2,7 +2,7 @@
 
 /// A source text: the scenario file or one override.
 #[derive(Clone, Debug)]
-pub(crate) struct Source {
+pub struct Source {
     /// Name for error messages: the file name, or `--set`.
     pub(crate) label: String,
     pub(crate) text: String,
@@ -10,30 +10,30 @@ pub(crate) struct Source {
 
 /// A byte range in a source text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct SourceSpan {
+pub struct SourceSpan {
     /// Index of the source. 0 is the file, and the others are overrides.
     pub(crate) source: u32,
-    pub(crate) start: usize,
-    pub(crate) end: usize,
+    pub start: usize,
+    pub end: usize,
 }
 
 /// An identifier with its source span.
 #[derive(Clone, Debug)]
-pub(crate) struct Name {
-    pub(crate) text: String,
-    pub(crate) span: SourceSpan,
+pub struct Name {
+    pub text: String,
+    pub span: SourceSpan,
 }
 
 /// A value in the syntax tree, with its source span.
 #[derive(Clone, Debug)]
-pub(crate) struct Node {
-    pub(crate) span: SourceSpan,
-    pub(crate) kind: Kind,
+pub struct Node {
+    pub span: SourceSpan,
+    pub kind: Kind,
 }
 
 /// The kind and content of a syntax node.
 #[derive(Clone, Debug)]
-pub(crate) enum Kind {
+pub enum Kind {
     /// A bare word: `true`, `None`, `Isolate`.
     Word(String),
     /// A number without a unit: `12`, `-0.5`, `0xff`.
@@ -110,7 +110,7 @@ impl Node {
     }
 
     /// Returns the node's variant name, if it has any.
-    pub(crate) fn name(&self) -> Option<&str> {
+    pub fn name(&self) -> Option<&str> {
         match &self.kind {
             Kind::Word(word) => Some(word),
             Kind::Tuple(Some(name), _) | Kind::Record(Some(name), _) => Some(&name.text),
@@ -119,7 +119,7 @@ impl Node {
     }
 
     /// Looks up a record's field or a map's entry by name.
-    pub(crate) fn field(&self, wanted: &str) -> Option<&Node> {
+    pub fn field(&self, wanted: &str) -> Option<&Node> {
         match &self.kind {
             Kind::Record(_, fields) => {
                 fields.iter().find(|(name, _)| name.text == wanted).map(|(_, value)| value)

@@ -10,7 +10,7 @@ const MAX_LINE_WIDTH: usize = 100;
 pub(crate) type Path = Vec<usize>;
 
 /// Parses `text` into a syntax tree. Returns `None` on a syntax error.
-pub(crate) fn tree(text: &str) -> Option<Node> {
+pub fn tree(text: &str) -> Option<Node> {
     parse::document(text, 0).ok()
 }
 
@@ -35,7 +35,7 @@ pub(super) fn children_mut(node: &mut Node) -> Box<dyn Iterator<Item = &mut Node
 
 /// Returns the paths of all record fields, last field first, so that removing them in order does not shift the
 /// remaining paths. Each field is still listed before the fields nested in it.
-pub(crate) fn fields(root: &Node) -> Vec<Path> {
+pub fn fields(root: &Node) -> Vec<Path> {
     fn walk(node: &Node, path: &mut Path, found: &mut Vec<Path>) {
         let is_record = matches!(node.kind, Kind::Record(..));
         let inside: Vec<&Node> = children(node).collect();
@@ -54,17 +54,17 @@ pub(crate) fn fields(root: &Node) -> Vec<Path> {
 }
 
 /// Returns the value at `path`.
-pub(crate) fn at<'a>(root: &'a Node, path: &[usize]) -> Option<&'a Node> {
+pub fn at<'a>(root: &'a Node, path: &[usize]) -> Option<&'a Node> {
     path.iter().try_fold(root, |node, index| children(node).nth(*index))
 }
 
 /// Returns a mutable reference to the value at `path`.
-pub(crate) fn at_mut<'a>(root: &'a mut Node, path: &[usize]) -> Option<&'a mut Node> {
+pub fn at_mut<'a>(root: &'a mut Node, path: &[usize]) -> Option<&'a mut Node> {
     path.iter().try_fold(root, |node, index| children_mut(node).nth(*index))
 }
 
 /// Returns a copy of the tree without the field at `path`. The copy is unchanged if that field does not exist.
-pub(crate) fn without(root: &Node, path: &[usize]) -> Node {
+pub fn without(root: &Node, path: &[usize]) -> Node {
     let mut root = root.clone();
     if let Some((last, above)) = path.split_last()
         && let Some(Node { kind: Kind::Record(_, fields), .. }) = at_mut(&mut root, above)

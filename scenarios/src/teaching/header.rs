@@ -1,8 +1,8 @@
 //! A scenario's header comment as the page shows it: its text, and the action of each item of "Change next".
 
 use serde::Serialize;
-use sim_core::__private::NODES_MAX;
 use sim_core::SimDuration;
+use sim_core::observers::recording::NODES_MAX;
 
 use crate::catalog::short_names;
 use crate::format::header_comment::{Action, Header, Suggestion};

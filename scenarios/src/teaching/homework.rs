@@ -13,7 +13,6 @@ use crate::teaching::world::World;
 /// The variant of a puzzle that a referee judges.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
-#[non_exhaustive]
 pub struct Variant {
     /// Its number, from 1.
     pub number: usize,
@@ -24,7 +23,6 @@ pub struct Variant {
 /// A puzzle's question, with the solver's answer.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
-#[non_exhaustive]
 pub struct JudgedPrediction {
     /// The question.
     pub question: String,

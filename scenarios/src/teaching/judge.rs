@@ -24,7 +24,6 @@ pub struct Referee {
 /// The answer to an attempt at a puzzle.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
-#[non_exhaustive]
 pub struct Judgement {
     /// The name of the puzzle's scenario.
     pub scenario: String,
@@ -55,7 +54,6 @@ pub struct Judgement {
 /// A verdict that a puzzle requires, and how a run compares with it.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
-#[non_exhaustive]
 pub struct Subgoal {
     /// The name of the check.
     pub check: String,

@@ -1,6 +1,8 @@
 //! Classifies the faults, interventions and clients that a viewer has added as a puzzle's moves, and words them.
 
-use sim_core::__private::{Change, ClientConfig, Fault, PlannedFault, Trigger};
+use sim_core::clients::ClientConfig;
+use sim_core::faults::intervention::Change;
+use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::{Crash, Distribution, Load, PartitionShape, Routing, SimDuration, Target};
 
 use crate::format::schema::Scenario;

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use serde_json::{Map, Value};
-use sim_core::__private::Record;
+use sim_core::records::Record;
 
 use crate::format::library;
 use crate::format::schema::CheckSpec;

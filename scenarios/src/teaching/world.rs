@@ -16,7 +16,6 @@ const PASTED: &str = "scenario.ron";
 /// A run to perform: a scenario, modifications to it, and a seed.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct World {
     /// The scenario's name in results and messages. It is never opened as a file.
     pub name: String,

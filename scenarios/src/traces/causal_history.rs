@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::__private::{Record, TraceLine};
+use sim_core::observers::trace::TraceLine;
+use sim_core::records::Record;
 use sim_core::{Peer, StatusChange, Terminology, Time};
 
 use crate::format::validated::ValidScenario;

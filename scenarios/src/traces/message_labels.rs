@@ -4,7 +4,10 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
-use sim_core::__private::{AnyNode, EngineNode, NodeInput, SimEvent, Trace, TraceLine};
+use sim_core::engine::nodes::any_node::AnyNode;
+use sim_core::engine::nodes::dispatch::{EngineNode, NodeInput};
+use sim_core::engine::observer::SimEvent;
+use sim_core::observers::trace::{Trace, TraceLine};
 use sim_core::{Fingerprint, Observer, Time, Violation};
 
 use crate::format::validated::ValidScenario;
@@ -40,7 +43,7 @@ struct Kinds<'a> {
 }
 
 impl Observer<AnyNode> for Kinds<'_> {
-    fn on_engine_event(
+    fn before(
         &mut self,
         _: Time,
         _: Fingerprint,

@@ -1,9 +1,9 @@
 //! Tests of logs in a service graph.
 
-use scenarios::__private::{ValidScenario, run};
-use scenarios::RunOptions;
-use sim_core::__private::Record;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{RunOptions, run};
 use sim_core::Time;
+use sim_core::records::Record;
 
 /// The parts of a graph in which `api` publishes 20 messages a second for 18 s, and `billing` consumes them.
 #[derive(Clone, Copy)]

@@ -1,7 +1,7 @@
 //! Small cases of the bugs that random graphs have found in combinations of parts.
 
-use scenarios::__private::{Outcome, ValidScenario, run};
-use scenarios::RunOptions;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{Outcome, RunOptions, run};
 
 /// Runs a graph with 3 s of load. `more` holds further fields of the scenario.
 fn outcome(graph: &str, more: &str, seed: u64) -> Outcome {
@@ -92,8 +92,9 @@ fn settings_that_would_hang_overflow_or_do_nothing_are_refused() {
                 }},
             ), load: {{"{entry}": "1/s"}}, run: (duration: "1s"))"#
         );
-        let error =
-            scenarios::__private::ValidScenario::parse("test.ron", &text, &[]).expect_err(reason).to_string();
+        let error = scenarios::format::validated::ValidScenario::parse("test.ron", &text, &[])
+            .expect_err(reason)
+            .to_string();
         assert!(error.contains(reason), "{error:.300}");
     }
 }

@@ -2,8 +2,9 @@
 //! right anomaly.
 
 use checks::verdict::Verdict;
-use scenarios::__private::{Outcome, ValidScenario, load, run};
-use scenarios::RunOptions;
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
+use scenarios::runner::{Outcome, RunOptions, run};
 
 /// An order is written with its outbox row, relayed to a queue, and billed into a second database.
 const PIPELINE: &str = r#"(

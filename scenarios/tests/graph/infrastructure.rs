@@ -1,6 +1,6 @@
 //! Tests of the parts that Squall adds to a graph: endpoints, control planes, and the start of stores.
 
-use scenarios::__private::Caveat;
+use scenarios::runner::caveats::Caveat;
 
 use super::yaml::{assert_near, error, marks, outcome};
 
@@ -168,6 +168,6 @@ fn spare_machines_do_not_raise_the_limit_on_ejections() {
 #[test]
 fn the_idle_end_of_a_run_lowers_no_mean() {
     let set = ["model.Service.window=1s", "api.workers=1", "api.steps=[Work(40ms)]", "run.drain=30s"];
-    let stats = checks::__private::graph_stats(&outcome(PODS, &set).record).unwrap();
+    let stats = checks::metric::services::graph_stats(&outcome(PODS, &set).record).unwrap();
     assert_near(stats.services[1].utilisation.unwrap().0, 40.0, 1.0);
 }

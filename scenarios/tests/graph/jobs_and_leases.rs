@@ -1,7 +1,7 @@
 //! Tests of periodic jobs, outboxes and distributed locks in a service graph.
 
-use scenarios::__private::{Outcome, ValidScenario, run};
-use scenarios::RunOptions;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{Outcome, RunOptions, run};
 
 /// Two instances charge three customers every second.
 const CRON: &str = r#"(

@@ -1,10 +1,10 @@
 //! Tests of Deployments: autoscaler, probes, rollouts and machines together.
 
-use scenarios::__private::{ValidScenario, run};
-use scenarios::RunOptions;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{RunOptions, run};
 use scenarios::verdict::Verdict;
-use sim_core::__private::Record;
 use sim_core::Time;
+use sim_core::records::Record;
 
 /// A service `api` under load, with a service `db` that it may call.
 #[derive(Clone, Copy)]

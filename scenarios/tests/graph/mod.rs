@@ -12,7 +12,6 @@ mod kubernetes;
 mod owners;
 mod presets;
 mod queues;
-mod released;
 mod short_forms;
 mod steps;
 mod tcp;

@@ -1,6 +1,6 @@
 //! Tests that limits, breakers, budgets and sidecars exist once in each calling instance.
 
-use sim_core::__private::Series;
+use sim_core::records::series::Series;
 
 use super::yaml::{assert_near, error, marks, outcome};
 
@@ -102,7 +102,7 @@ fn the_table_of_edges_counts_all_places_and_abandoned_calls() {
     let first_of_two = r#"web.routes.a=[Spread(call: (to: "api"), copies: 2, need: 1)]"#;
     let run = outcome(GRAPH, &[first_of_two, "load.web/a=Replay([1s, 2s, 3s])", "load.web/b=Replay([1s])"]);
     assert_eq!(run.record.measures[&Series::Abandoned.of("web→api")].len(), 3);
-    let csv = checks::__private::tables::edge_windows(&run.record);
+    let csv = checks::tables::edge_windows(&run.record);
     assert!(csv.contains("2.000000000,web0,web,api,3,3,0,,,,1\n"), "{csv}");
 }
 

@@ -1,7 +1,8 @@
 //! Tests of products' presets as the stores of a service graph, and of the shop that combines all parts.
 
-use scenarios::__private::{Outcome, ValidScenario, load, run};
-use scenarios::RunOptions;
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
+use scenarios::runner::{Outcome, RunOptions, run};
 
 /// Runs writes through a service to the store `model`, whose `role` gets `fault` from 10 s to 50 s.
 fn failover(model: &str, role: &str, fault: &str) -> Outcome {

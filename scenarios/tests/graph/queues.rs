@@ -1,7 +1,7 @@
 //! Tests of task queues and topics in a service graph.
 
-use scenarios::__private::{Outcome, ValidScenario, run};
-use scenarios::RunOptions;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{Outcome, RunOptions, run};
 
 const TASK_QUEUE: &str = "broker: TaskQueue(),";
 const MIRRORED: &str = r#"broker: TaskQueue(queue: Classic(tick: "1s")),"#;

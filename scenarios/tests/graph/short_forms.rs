@@ -1,8 +1,9 @@
 //! Tests of the short forms of a scenario file: each must be the same scenario as its long form.
 
-use scenarios::__private::field_paths::of_scenario;
-use scenarios::__private::{Capsule, ValidScenario, run};
-use scenarios::RunOptions;
+use scenarios::catalog::field_paths::of_scenario;
+use scenarios::format::capsule::Capsule;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{RunOptions, run};
 use sim_core::{Load, Routing, SimDuration};
 
 const SHORT: &str = r#"(

@@ -5,8 +5,8 @@ mod held;
 #[path = "steps/random.rs"]
 mod random;
 
-use scenarios::__private::{Outcome, ValidScenario, run};
-use scenarios::RunOptions;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{Outcome, RunOptions, run};
 use sim_core::SimDuration;
 
 const ONCE: &str = r#""app": Replay(["100ms"])"#;

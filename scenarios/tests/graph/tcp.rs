@@ -1,7 +1,7 @@
 //! Tests of retransmission. The times are Linux's: a probe and then a timeout after a round trip and 200 ms each, and
 //! doubled waits from then on.
 
-use scenarios::__private::Caveat;
+use scenarios::runner::caveats::Caveat;
 
 use super::yaml::{assert_near, marks, outcome};
 

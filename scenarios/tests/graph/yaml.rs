@@ -1,7 +1,7 @@
 //! Runs a graph that a test states in YAML.
 
-use scenarios::__private::{Outcome, ValidScenario, run};
-use scenarios::RunOptions;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{Outcome, RunOptions, run};
 
 pub fn outcome(text: &str, set: &[&str]) -> Outcome {
     let set: Vec<String> = set.iter().map(|setting| setting.to_string()).collect();

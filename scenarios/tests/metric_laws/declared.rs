@@ -1,9 +1,10 @@
 //! Laws that walk the list of all metrics, and hold each to its declaration.
 
-use checks::__private::metric::{self, Kind, Quantity, Unended, Unit};
-use checks::__private::{Better, Measured};
-use checks::{MetricDescriptor, Phases};
-use scenarios::__private::ValidScenario;
+use checks::metric::declaration::{self, Kind, Quantity, Unended, Unit};
+use checks::metric::descriptor::Better;
+use checks::metric::unfinished::Measured;
+use checks::metric::{self, MetricDescriptor, Phases};
+use scenarios::format::validated::ValidScenario;
 use sim_core::Time;
 
 use super::outcome;
@@ -54,7 +55,7 @@ fn built_in() -> impl Iterator<Item = (&'static MetricDescriptor, Quantity)> {
 /// Returns whether a system that never finishes must do worse by a metric.
 fn shows_progress(Quantity { kind, unit, scope, .. }: Quantity) -> bool {
     match (unit, kind) {
-        _ if scope == metric::Scope::Study => false,
+        _ if scope == declaration::Scope::Study => false,
         (Unit::Milliseconds(unended) | Unit::Steps(unended), _) => unended != Unended::Impossible,
         (Unit::Share, Kind::Leadership) => true,
         (

@@ -5,8 +5,9 @@ mod pairs;
 mod unended;
 
 use checks::verdict::Verdict;
-use scenarios::__private::{Outcome, ValidScenario, catalog, run};
-use scenarios::RunOptions;
+use scenarios::catalog;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{Outcome, RunOptions, run};
 
 /// Each model that serves clients: its settings, its number of nodes, and an update that it supports.
 const SYSTEMS: [(&str, u32, &str); 20] = [
@@ -68,8 +69,8 @@ fn lost(outcome: &Outcome) -> f64 {
 
 #[test]
 fn the_laws_cover_every_model_with_clients() {
-    for name in scenarios::__private::library::names() {
-        let scenario = scenarios::__private::load(name, &[]).expect(name).scenario;
+    for name in scenarios::format::library::names() {
+        let scenario = scenarios::resolve::load(name, &[]).expect(name).scenario;
         let is_covered =
             SYSTEMS.iter().any(|(model, ..)| model.starts_with(&format!("{}(", scenario.model.name())));
         assert!(is_covered || scenario.clients.is_empty() || has_no_store(scenario.model.name()), "{name}");
@@ -294,7 +295,7 @@ fn topics_have_a_backlog_and_no_job_metrics() {
 
 #[test]
 fn a_key_that_no_replica_holds_is_lost() {
-    let found = outcome(&scenarios::__private::load("shard/copysets", &[]).expect("a scenario"), 1);
+    let found = outcome(&scenarios::resolve::load("shard/copysets", &[]).expect("a scenario"), 1);
     assert!(found.checks[0].verdict.is_fail() && found.metrics["lost_writes"] > 0.0, "{:?}", found.metrics);
 }
 
@@ -309,6 +310,6 @@ fn the_head_of_a_chain_leads() {
 
 #[test]
 fn a_suspicion_that_is_taken_back_is_no_detection() {
-    let found = outcome(&scenarios::__private::load("detector/phi-accrual", &[]).expect("a scenario"), 12);
+    let found = outcome(&scenarios::resolve::load("detector/phi-accrual", &[]).expect("a scenario"), 12);
     assert!(found.as_expected, "{:?}", found.checks);
 }

@@ -1,6 +1,7 @@
 //! Cases of leaders that serve nobody, of rumors that miss nodes, and of faults that heal as a run ends.
 
-use scenarios::__private::{Outcome, load};
+use scenarios::resolve::load;
+use scenarios::runner::Outcome;
 
 use super::declared::parse;
 use super::pairs::{RAFT, RUMOR, SWIM};

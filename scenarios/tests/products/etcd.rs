@@ -1,7 +1,7 @@
 //! The preset `Etcd`: each mechanism that sets it apart from `Raft`, and its safety under faults.
 
-use scenarios::__private::{Outcome, ValidScenario, run};
-use scenarios::RunOptions;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{Outcome, RunOptions, run};
 
 const READS: &str = "clients[0].workload.operations=[(Read, 1)]";
 const PATIENT: &str = "clients[0].retry.timeout=30s";

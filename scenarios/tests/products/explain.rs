@@ -1,6 +1,6 @@
 //! `squall explain` knows products and their settings by the products' own spelling.
 
-use scenarios::__private::catalog::explain;
+use scenarios::catalog::explain;
 
 #[test]
 fn a_product_lists_what_is_not_modeled_and_how_that_errs() {

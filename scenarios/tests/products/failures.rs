@@ -1,8 +1,8 @@
 //! Kinds of failure: which of them clients and calls retry, and hold against an instance.
 
-use models::Service;
-use scenarios::__private::{Outcome, ValidScenario, run};
-use scenarios::RunOptions;
+use models::services::Service;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{Outcome, RunOptions, run};
 use sim_core::{Entry, FailureRules};
 
 /// The two ways in which a client makes three attempts.
@@ -204,17 +204,16 @@ fn a_clients_rules_are_part_of_the_scenario() {
 #[test]
 fn the_released_settings_of_a_graph_read_and_run_alike() {
     use models::service::Service as Released;
-    for name in scenarios::__private::library::names().into_iter().filter(|name| name.starts_with("deploy/"))
-    {
-        let model = scenarios::__private::load(name, &[]).expect("valid").scenario.model;
+    for name in scenarios::format::library::names().into_iter().filter(|name| name.starts_with("deploy/")) {
+        let model = scenarios::resolve::load(name, &[]).expect("valid").scenario.model;
         let released =
-            model.settings::<Released>().map(|own| scenarios::__private::ModelSpec::new(own.clone()));
+            model.settings::<Released>().map(|own| scenarios::format::schema::ModelSpec::new(own.clone()));
         assert_eq!(released, model.settings::<Service>().map(|_| model.clone()), "{name}");
     }
     let text = graph(RETRIES, ONE_REQUEST, ONCE, FAULTS[1].1);
     let mut loaded = load(&text, &[]).expect("valid");
     let released: Released = loaded.scenario.model.settings().cloned().expect("released settings");
-    loaded.scenario.model = scenarios::__private::ModelSpec::new(released);
+    loaded.scenario.model = scenarios::format::schema::ModelSpec::new(released);
     assert_eq!(
         run(&loaded, 1, &RunOptions::default()).record.fingerprint,
         outcome(&text, &[]).record.fingerprint

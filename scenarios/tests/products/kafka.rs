@@ -1,9 +1,9 @@
 //! Kafka's brokers and clients under kills, freezes and planned stops.
 
-use scenarios::__private::{ValidScenario, run};
-use scenarios::RunOptions;
-use sim_core::__private::Record;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{RunOptions, run};
 use sim_core::Outcome;
+use sim_core::records::Record;
 
 /// Three replicas on the brokers n0 to n2, of which n0 leads.
 const KAFKA: &str = "Kafka(default_replication_factor: 3, min_insync_replicas: 2,";

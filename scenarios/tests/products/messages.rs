@@ -1,7 +1,7 @@
 //! Errors and warnings lead from a product's habits to the right setting.
 
-use scenarios::__private::{ValidScenario, run};
-use scenarios::RunOptions;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{RunOptions, run};
 
 fn load(model: &str, fault: &str, set: &[&str]) -> Result<ValidScenario, String> {
     let text = format!(

@@ -1,7 +1,7 @@
 //! The preset `Patroni`: its reaction to each kind of failure, and the safety of synchronous mode.
 
-use scenarios::__private::{Outcome, ValidScenario, run};
-use scenarios::RunOptions;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{Outcome, RunOptions, run};
 
 const SYNCHRONOUS: &str = "synchronous_mode: true";
 const STRICT: &str = "synchronous_mode: true, synchronous_mode_strict: true";

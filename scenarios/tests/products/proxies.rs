@@ -1,7 +1,7 @@
 //! nginx, HAProxy and Envoy follow their own rules. Each expectation is worked out from the product's source.
 
-use scenarios::__private::{Outcome, ValidScenario, run};
-use scenarios::RunOptions;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{Outcome, RunOptions, run};
 
 /// Three servers with 10 ms of work get 20 requests/s for 12 s. The faults begin at second 2 and stay.
 fn text(proxies: &str, call: &str, faults: &[(&str, &str)]) -> String {

@@ -2,9 +2,9 @@
 
 use std::ops::Range;
 
-use scenarios::__private::{ValidScenario, run};
-use scenarios::RunOptions;
-use sim_core::__private::Record;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{RunOptions, run};
+use sim_core::records::Record;
 
 const KILL: &str = "Crash(KeepAll)";
 const QUORUM: &str = "x_queue_type: Quorum, confirm_select: true,";

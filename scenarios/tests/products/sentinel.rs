@@ -2,8 +2,8 @@
 
 use std::ops::Range;
 
-use scenarios::__private::{Outcome, ValidScenario, run};
-use scenarios::RunOptions;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{Outcome, RunOptions, run};
 
 /// Three servers, three sentinels and ten writes per second. The primary is killed at 2 s.
 const CLUSTER: &str = r#"(

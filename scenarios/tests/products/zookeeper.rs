@@ -2,8 +2,8 @@
 
 use std::ops::Range;
 
-use scenarios::__private::{Outcome, ValidScenario, run};
-use scenarios::RunOptions;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{Outcome, RunOptions, run};
 use sim_core::{Answer, Call, Outcome as Ended};
 
 /// Three servers with a tick of 1 s, and a session on each follower. The leader is killed at 2.2 s.

@@ -1,7 +1,7 @@
 //! Tests of chain replication, Multi-Paxos, PBFT and Zab against published results and expected check verdicts.
 
-use scenarios::__private::{Outcome, load, run};
-use scenarios::RunOptions;
+use scenarios::resolve::load;
+use scenarios::runner::{Outcome, RunOptions, run};
 use sim_core::SimDuration;
 
 fn outcome(name: &str, set: &[&str], seed: u64) -> Outcome {

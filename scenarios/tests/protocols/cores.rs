@@ -1,7 +1,7 @@
 //! Tests of workers that share CPU cores against processor-sharing theory.
 
-use scenarios::__private::{Outcome, ValidScenario, run};
-use scenarios::RunOptions;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{Outcome, RunOptions, run};
 use sim_core::{Call, Entry};
 
 fn outcome(text: &str, set: &[&str]) -> Outcome {

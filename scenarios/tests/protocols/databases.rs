@@ -1,7 +1,7 @@
 //! Tests of databases embedded in service graphs: each kind serves requests and survives the faults it should.
 
-use scenarios::__private::{Outcome, load, run};
-use scenarios::RunOptions;
+use scenarios::resolve::load;
+use scenarios::runner::{Outcome, RunOptions, run};
 
 const CHECKOUT: &str = "service/checkout-during-failover";
 

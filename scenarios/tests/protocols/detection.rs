@@ -1,13 +1,12 @@
 //! Tests of failure detectors and SWIM against published results, using the library's scenarios.
 
-use models::__private::{periods_to_first_probe, periods_to_first_probe_unsynchronised};
-use scenarios::__private::run;
-use scenarios::RunOptions;
+use models::epidemic::swim::formulas::{periods_to_first_probe, periods_to_first_probe_unsynchronised};
+use scenarios::runner::{RunOptions, run};
 
 /// Returns the value of `metric` for each seed, skipping runs that lack it.
 fn values(name: &str, set: &[&str], seeds: u64, metric: &str) -> Vec<f64> {
     let set: Vec<String> = set.iter().map(|text| (*text).to_string()).collect();
-    let loaded = scenarios::__private::load(name, &set).unwrap_or_else(|error| panic!("{error}"));
+    let loaded = scenarios::resolve::load(name, &set).unwrap_or_else(|error| panic!("{error}"));
     let one = |seed| run(&loaded, seed, &RunOptions { unchecked: true }).metrics.get(metric).copied();
     (1..=seeds).filter_map(one).collect()
 }
@@ -104,7 +103,7 @@ fn swims_first_probe() {
 fn memberlist_is_swim_with_its_defaults() {
     let fingerprint = |set: &[&str]| {
         let set: Vec<String> = set.iter().map(ToString::to_string).collect();
-        let loaded = scenarios::__private::load("swim/slow-processor-false-positives", &set);
+        let loaded = scenarios::resolve::load("swim/slow-processor-false-positives", &set);
         run(&loaded.unwrap_or_else(|error| panic!("{error}")), 1, &RunOptions::default()).record.fingerprint
     };
     assert_eq!(fingerprint(&["model=Memberlist()"]), fingerprint(&[]));

@@ -1,8 +1,9 @@
 //! Tests of the replication and lock service models. Each known bug in the library must be detected, its fix must pass,
 //! and failover must take about one lease period.
 
-use scenarios::__private::{Outcome, ValidScenario, load, run};
-use scenarios::RunOptions;
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
+use scenarios::runner::{Outcome, RunOptions, run};
 use sim_core::{SimDuration, Time};
 
 fn outcome(loaded: &ValidScenario, seed: u64) -> Outcome {

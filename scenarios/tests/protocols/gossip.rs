@@ -55,7 +55,7 @@ fn contradictions_are_refused() {
     for (name, set, path, reason) in table {
         let set: Vec<String> = set.iter().map(|text| (*text).to_string()).collect();
         let error =
-            scenarios::__private::load(name, &set).err().map(|error| error.to_string()).unwrap_or_default();
+            scenarios::resolve::load(name, &set).err().map(|error| error.to_string()).unwrap_or_default();
         assert!(error.contains(path) && error.contains(reason), "{name} {set:?}: {error:?}");
     }
 }

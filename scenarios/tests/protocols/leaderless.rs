@@ -1,8 +1,8 @@
 //! Stress tests of leaderless stores and membership protocols: restarts with frozen clocks, ring growth and client
 //! retries.
 
-use scenarios::__private::{Outcome, ValidScenario, run};
-use scenarios::RunOptions;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{Outcome, RunOptions, run};
 use sim_core::{Answer, Outcome as Ended, Value};
 
 fn parse(text: &str) -> ValidScenario {
@@ -11,7 +11,7 @@ fn parse(text: &str) -> ValidScenario {
 
 fn load(name: &str, set: &[&str]) -> ValidScenario {
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();
-    scenarios::__private::load(name, &set).unwrap_or_else(|error| panic!("{name}: {error}"))
+    scenarios::resolve::load(name, &set).unwrap_or_else(|error| panic!("{name}: {error}"))
 }
 
 fn outcome(loaded: &ValidScenario, seed: u64) -> Outcome {

@@ -3,10 +3,12 @@
 
 use std::sync::atomic::AtomicBool;
 
-use checks::__private::anomalies::describe_anomaly;
+use bugs::hunt::hunt;
+use checks::consistency::anomalies::describe_anomaly;
 use checks::verdict::Verdict;
-use scenarios::__private::{Outcome, ValidScenario, hunt, load, run};
-use scenarios::RunOptions;
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
+use scenarios::runner::{Outcome, RunOptions, run};
 
 const LOG: &str = r#"(
     model: Raft(),

@@ -1,7 +1,7 @@
 //! Tests of the partitioned log: each safety setting must fix the seeds that fail without it.
 
-use scenarios::__private::{load, run};
-use scenarios::RunOptions;
+use scenarios::resolve::load;
+use scenarios::runner::{RunOptions, run};
 
 /// Runs scenario `name` and returns the verdict and detail of `check`.
 fn told(check: &str, name: &str, set: &[&str], seed: u64) -> (&'static str, String) {

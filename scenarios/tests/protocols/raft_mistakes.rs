@@ -2,8 +2,8 @@
 //! are able to find bugs. Bugs that break only client guarantees, not invariants, are covered by the `museum` and
 //! library tests.
 
-use scenarios::__private::{load, run};
-use scenarios::RunOptions;
+use scenarios::resolve::load;
+use scenarios::runner::{RunOptions, run};
 
 /// Returns how many of seeds 1 to `seeds` violate an invariant or panic.
 fn broken(name: &str, bug: &str, seeds: u64) -> u64 {

@@ -1,9 +1,11 @@
 //! Tests that a correct Raft cluster recovers from stalled disks and links, shrinking membership and duplicated
 //! messages.
 
-use scenarios::__private::{Outcome, ValidScenario, library, load, run};
-use scenarios::RunOptions;
-use sim_core::__private::{Fault, PlannedFault, Trigger};
+use scenarios::format::library;
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
+use scenarios::runner::{Outcome, RunOptions, run};
+use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::{Ratio, SimDuration, Target};
 
 /// Runs a small cluster. The arguments are RON fragments for the model, the cluster, the clients and the rest of the

@@ -1,11 +1,11 @@
 //! Tests of replica convergence and client-visible results for each quorum setting and CRDT type.
 
-use scenarios::__private::{Outcome, ValidScenario, run};
-use scenarios::RunOptions;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{Outcome, RunOptions, run};
 
 fn loaded(name: &str, set: &[&str]) -> ValidScenario {
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();
-    scenarios::__private::load(name, &set).unwrap_or_else(|error| panic!("{error}"))
+    scenarios::resolve::load(name, &set).unwrap_or_else(|error| panic!("{error}"))
 }
 
 fn word(outcome: &Outcome, check: &str) -> &'static str {
@@ -263,7 +263,7 @@ fn each_anomaly_is_found_by_its_name_and_sound_settings_have_none() {
 #[test]
 fn misspelt_kinds_of_messages_and_levels_without_meaning_are_refused() {
     let refused = |name: &str, set: &str| {
-        scenarios::__private::load(name, &[set.to_string()]).expect_err("it makes no sense").to_string()
+        scenarios::resolve::load(name, &[set.to_string()]).expect_err("it makes no sense").to_string()
     };
     let kind = refused("quorum/pbs-ssd", "network.link.kinds[0]=(\"wirte\",Fixed(\"5ms\"))");
     assert!(kind.contains("wirte") && kind.contains("write"), "{kind}");

@@ -1,7 +1,7 @@
 //! Tests of single-decree Paxos: each rule is needed, and together they are safe under random faults.
 
-use scenarios::__private::{Outcome, load, run};
-use scenarios::RunOptions;
+use scenarios::resolve::load;
+use scenarios::runner::{Outcome, RunOptions, run};
 
 /// Three rivals, a network that loses, reorders and duplicates, and crashes that interrupt syncs.
 const CHAOS: [&str; 5] = [

@@ -1,7 +1,7 @@
 //! Tests of task queues and cross-service transactions: each fix must pass on seeds that fail without it.
 
-use scenarios::__private::{load, run};
-use scenarios::RunOptions;
+use scenarios::resolve::load;
+use scenarios::runner::{RunOptions, run};
 
 /// Runs scenario `name` and returns the verdict and detail of `check`.
 fn judged(name: &str, check: &str, set: &[&str], seed: u64) -> (&'static str, String) {
@@ -91,12 +91,18 @@ fn only_a_saga_shows_the_payment_of_a_failed_order() {
 
 #[test]
 fn the_released_transactions_give_the_same_run() {
-    use scenarios::__private::{ModelSpec, load, run};
+    use scenarios::format::schema::ModelSpec;
+    use scenarios::resolve::load;
+    use scenarios::runner::run;
     let mut loaded =
         load("lesson/commit-consensus", &["network.link.duplicate=0.2".into()]).expect("a scenario");
     let living = run(&loaded, 3, &Default::default()).record.fingerprint;
-    let released =
-        loaded.scenario.model.settings::<models::Transactions>().expect("released settings").clone();
+    let released = loaded
+        .scenario
+        .model
+        .settings::<models::coordination::transaction::Transactions>()
+        .expect("released settings")
+        .clone();
     loaded.scenario.model = ModelSpec::new(released);
     assert_eq!(run(&loaded, 3, &Default::default()).record.fingerprint, living);
 }

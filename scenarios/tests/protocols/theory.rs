@@ -1,9 +1,9 @@
 //! Tests of services against Little's law, the utilisation law and Gunther's Universal Scalability Law. Single queues
 //! are tested in the models crate, and processor sharing in `cores`.
 
-use checks::__private::measures_named;
-use scenarios::__private::{Outcome, ValidScenario, run};
-use scenarios::RunOptions;
+use checks::metric::services::measures_named;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{Outcome, RunOptions, run};
 
 fn outcome(set: &[&str]) -> Outcome {
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();

@@ -2,8 +2,13 @@
 
 use std::sync::atomic::AtomicBool;
 
-use models::{Cluster, Knob, Model};
-use scenarios::__private::{Hunt, Regressions, ValidScenario, hunt, load, registry};
+use bugs::hunt::{Hunt, hunt};
+use bugs::regressions::Regressions;
+use bugs::regressions::failure_of;
+use models::interface::{Cluster, Knob, Model};
+use scenarios::format::schema::registry;
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
 use serde::{Deserialize, Serialize};
 use sim_core::{Context, Describe, Node, NodeGroup, Peer, Reply, Request, Value};
 
@@ -73,7 +78,7 @@ fn a_hunt_finds_a_bug_that_needs_a_declared_value_and_reports_the_value() {
     let changes = bug.changed(&loaded.scenario);
     let size = changes.iter().find(|change| change.setting == "model.Window.size").expect("a change");
     assert_eq!((size.from.as_deref(), size.to.as_str()), (Some("8"), "1"));
-    assert!(found.changed["model.Window.size"] > 0 && bug.capsule.failure().is_some());
+    assert!(found.changed["model.Window.size"] > 0 && failure_of(&bug.capsule).is_some());
 }
 
 #[test]

@@ -2,10 +2,10 @@
 
 use std::cell::Cell;
 
-use models::__private::Loop;
-use models::{Cluster, Model};
-use scenarios::__private::{ValidScenario, registry, run};
-use scenarios::RunOptions;
+use models::interface::{Cluster, Loop, Model};
+use scenarios::format::schema::registry;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{RunOptions, run};
 use serde::{Deserialize, Serialize};
 use sim_core::{Describe, NodeGroup};
 

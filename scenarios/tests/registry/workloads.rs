@@ -1,12 +1,13 @@
 //! Tests of custom operations from another crate. The model lends out a key, which the built-in lock checker verifies,
 //! and issues tickets, which a custom sequential specification verifies. One client operation triggers a fault.
 
-use checks::__private::{Check, Finished};
+use checks::consistency::linearizability::{Object, Options, check_object};
+use checks::properties::custom::{Check, Finished};
 use checks::verdict::{self, DetailedVerdict};
-use checks::{Object, Options, check_object};
-use models::{Cluster, Model};
-use scenarios::__private::{Outcome, ValidScenario, registry, run};
-use scenarios::RunOptions;
+use models::interface::{Cluster, Model};
+use scenarios::format::schema::registry;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{Outcome, RunOptions, run};
 use serde::{Deserialize, Serialize};
 use sim_core::{Answer, Call, Context, Describe, Node, NodeGroup, Peer, Reply, Request, Value};
 

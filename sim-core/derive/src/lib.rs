@@ -45,7 +45,7 @@ fn implementation(input: &DeriveInput) -> Result<TokenStream> {
                 let shape = match variant.fields {
                     Fields::Named(_) => {
                         let fields = fields(&variant.fields, false)?;
-                        quote!(sim_core::__private::Shape::Fields(&[#(#fields),*]))
+                        quote!(sim_core::types::describe::Shape::Fields(&[#(#fields),*]))
                     }
                     _ => unnamed(&variant.fields),
                 };
@@ -64,7 +64,7 @@ fn implementation(input: &DeriveInput) -> Result<TokenStream> {
     };
     Ok(quote! {
         impl #parameters #of_trait #name #arguments #bounds {
-            const #constant: sim_core::__private::Shape = #shape;
+            const #constant: sim_core::types::describe::Shape = #shape;
         }
     })
 }
@@ -73,7 +73,7 @@ fn implementation(input: &DeriveInput) -> Result<TokenStream> {
 /// can be recursive.
 fn named(Notes { name, text, .. }: &Notes, is_enum: bool, members: &[TokenStream]) -> TokenStream {
     quote! {
-        sim_core::__private::Shape::Named(|| const { sim_core::__private::Description::new(#name, #text, #is_enum, &[#(#members),*]) })
+        sim_core::types::describe::Shape::Named(|| const { sim_core::types::describe::Description::new(#name, #text, #is_enum, &[#(#members),*]) })
     }
 }
 
@@ -82,7 +82,7 @@ fn unnamed(fields: &Fields) -> TokenStream {
     let shape = |of: &syn::Type| quote!(<#of as sim_core::Describe>::SHAPE);
     match fields.iter().map(|field| shape(&field.ty)).collect::<Vec<_>>().as_slice() {
         [only] => only.clone(),
-        all => quote!(sim_core::__private::Shape::Tuple(&[#(#all),*])),
+        all => quote!(sim_core::types::describe::Shape::Tuple(&[#(#all),*])),
     }
 }
 
@@ -160,7 +160,7 @@ impl Notes {
 
     fn member(&self, shape: &TokenStream, has_default: bool) -> Option<TokenStream> {
         let (name, text, has_default) = (&self.name, &self.text, has_default || self.has_default);
-        let member = quote!(sim_core::__private::Member { name: #name, text: #text, shape: #shape, has_default: #has_default });
+        let member = quote!(sim_core::types::describe::Member { name: #name, text: #text, shape: #shape, has_default: #has_default });
         (!self.is_skipped).then_some(member)
     }
 }

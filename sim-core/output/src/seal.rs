@@ -1,6 +1,6 @@
 //! A seal is a line with the checksum of the rest of its file. It shows an edit, even in a copy on another machine.
 
-use sim_core::__private::content_hash;
+use sim_core::env::fingerprint::content_hash;
 
 fn sentence(command: &str) -> String {
     format!("`squall {command}` replaces this file unless you edit it. Checksum: ")

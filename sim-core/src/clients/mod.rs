@@ -12,18 +12,18 @@
 
 pub(crate) mod failures;
 mod hot_key;
-pub(crate) mod load;
+pub mod load;
 pub(crate) mod middleware;
 pub(crate) mod operation;
 mod rate_curve;
-pub(crate) mod retry;
+pub mod retry;
 pub(crate) mod route;
-pub(crate) mod script;
+pub mod script;
 pub(crate) mod session;
 mod text;
 pub(crate) mod timeouts;
 mod unique_values;
-pub(crate) mod workload;
+pub mod workload;
 
 use serde::{Deserialize, Serialize};
 

@@ -1,12 +1,12 @@
 //! Containers for the event loop that allocate nothing in steady state.
 
 pub(crate) mod fifo;
-pub(crate) mod int_index;
-pub(crate) mod int_map;
+pub mod int_index;
+pub mod int_map;
 pub(crate) mod name_map;
-pub(crate) mod nearly_sorted;
+pub mod nearly_sorted;
 pub(crate) mod slab;
-pub(crate) mod vec_growth;
+pub mod vec_growth;
 
 /// An `IndexMap` with a fast hasher, for keys that a run makes itself. The order of entries does not depend on it.
 #[doc(hidden)]

@@ -71,7 +71,7 @@ pub(super) enum SpeedChange {
 
 /// The object-safe part of [`Observer`] behind an [`AnyObserver`].
 trait Listener {
-    fn on_engine_event(&mut self, at: Time, fingerprint: Fingerprint, event: &SimEvent<'_, AnyNode>) -> Flow;
+    fn before(&mut self, at: Time, fingerprint: Fingerprint, event: &SimEvent<'_, AnyNode>) -> Flow;
     fn link(&mut self, link: CausalLink);
 }
 
@@ -100,7 +100,7 @@ impl Core {
     ) -> Flow {
         let Some(listener) = &mut observer.0 else { return ControlFlow::Continue(()) };
         cold_path();
-        listener.on_engine_event(self.now, self.counts.fingerprint, event)
+        listener.before(self.now, self.counts.fingerprint, event)
     }
 
     #[inline(always)]
@@ -145,12 +145,8 @@ impl<'a, N: EngineNode, O: Observer<N>> Adapter<'a, N, O> {
 }
 
 impl<N: EngineNode, O: Observer<N>> Listener for Adapter<'_, N, O> {
-    fn on_engine_event(&mut self, at: Time, fingerprint: Fingerprint, event: &SimEvent<'_, AnyNode>) -> Flow {
-        self.0.on_engine_event(
-            at,
-            fingerprint,
-            &event.with_node_type(|_| unreachable!("handlers have typed events")),
-        )
+    fn before(&mut self, at: Time, fingerprint: Fingerprint, event: &SimEvent<'_, AnyNode>) -> Flow {
+        self.0.before(at, fingerprint, &event.with_node_type(|_| unreachable!("handlers have typed events")))
     }
 
     fn link(&mut self, link: CausalLink) {

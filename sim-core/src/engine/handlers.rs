@@ -164,7 +164,7 @@ impl<N: EngineNode> World<N> {
     ) -> Flow {
         if O::ACTIVE {
             let step = Step { at: self.core.now, node, effects: &self.effects, states: self.states() };
-            if let ControlFlow::Break(violation) = observer.on_engine_step(&step) {
+            if let ControlFlow::Break(violation) = observer.after(&step) {
                 return self.apply_unobserved(node, violation);
             }
         }

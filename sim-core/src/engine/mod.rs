@@ -21,9 +21,9 @@ mod finish;
 mod handlers;
 mod injection;
 mod layout;
-pub(crate) mod limits;
-pub(crate) mod nodes;
-pub(crate) mod observer;
+pub mod limits;
+pub mod nodes;
+pub mod observer;
 mod prefetch;
 pub(crate) mod queue;
 mod sending;
@@ -304,7 +304,7 @@ impl<N: EngineNode> World<N> {
     #[inline(always)]
     fn notify_before<O: Observer<N>>(&self, observer: &mut O, happening: &SimEvent<'_, N>) -> Flow {
         if observer.is_listening() {
-            observer.on_engine_event(self.core.now, self.core.counts.fingerprint, happening)
+            observer.before(self.core.now, self.core.counts.fingerprint, happening)
         } else {
             ControlFlow::Continue(())
         }

@@ -5,14 +5,14 @@
 //! `engine::injection` applies them during a run.
 
 mod fault;
-pub(crate) mod intervention;
+pub mod intervention;
 mod kind;
 mod partition;
-pub(crate) mod planned;
+pub mod planned;
 mod spec;
-pub(crate) mod target;
+pub mod target;
 mod trigger;
-pub(crate) mod validate_names;
+pub mod validate_names;
 
 pub use crate::env::disk::Crash;
 pub use fault::{ByzantineMode, Fault, PartitionShape, StallScope};

@@ -1,7 +1,6 @@
 //! `Context`, through which a node's handlers use the clock, disk and network.
 
 use std::hint::cold_path;
-use std::rc::Rc;
 use std::sync::Arc;
 
 use crate::env::cpu::CpuSlowdown;
@@ -282,14 +281,6 @@ impl<M, T> Context<'_, M, T> {
         add: impl FnOnce(&mut S),
     ) {
         self.disk().append_lazy(file, len, source, add);
-    }
-    /// Like `append_later`, but generates the bytes immediately.
-    ///
-    /// # Panics
-    /// Panics if `owed` does not generate exactly `len` bytes.
-    #[deprecated(note = "use `append_later`, which makes the bytes only when somebody looks at them")]
-    pub fn append_owed<O: LazyBytes + 'static>(&mut self, file: FileId, owed: &Rc<O>, len: usize) {
-        self.disk().append_eager(file, &**owed, len);
     }
     /// Overwrites bytes starting at `offset`, extending the file with zeros if needed.
     #[inline]

@@ -5,16 +5,16 @@
 //! configuration and the synced disk contents. There are no threads or futures; to wait, a node sets a timer.
 
 mod connections;
-pub(crate) mod consistency_level;
+pub mod consistency_level;
 pub(crate) mod context;
 mod effect;
 mod hosting;
-pub(crate) mod machine;
-pub(crate) mod node_enum;
-pub(crate) mod payload;
+pub mod machine;
+pub mod node_enum;
+pub mod payload;
 mod request;
-pub(crate) mod tasks;
-pub(crate) mod test_harness;
+pub mod tasks;
+pub mod test_harness;
 mod users;
 
 use std::fmt::Debug;

@@ -142,20 +142,20 @@ macro_rules! node_kinds {
             const ONE_TOKEN: bool = $(<$node as $crate::Node>::ONE_TOKEN)||+;
             const CONNECTIONS: bool = $(<$node as $crate::Node>::CONNECTIONS)||+;
             const MESSAGE_KINDS: &'static [&'static str] =
-                $crate::__private::node_enum::defined(&[$(<$node as $crate::Node>::MESSAGE_KINDS),+]);
+                $crate::nodes::node_enum::defined(&[$(<$node as $crate::Node>::MESSAGE_KINDS),+]);
             const WORDS: Option<$crate::Vocabulary> = {
                 const KINDS: &[Option<$crate::Vocabulary>] = &[$(<$node as $crate::Node>::WORDS),+];
-                const ROLES: [&str; $crate::__private::node_enum::count(KINDS, 0)] = $crate::__private::node_enum::join(KINDS, 0);
-                const MARKS: [&str; $crate::__private::node_enum::count(KINDS, 1)] = $crate::__private::node_enum::join(KINDS, 1);
-                const MESSAGES: [&str; $crate::__private::node_enum::count(KINDS, 2)] = $crate::__private::node_enum::join(KINDS, 2);
-                if $crate::__private::node_enum::are_known(KINDS) {
+                const ROLES: [&str; $crate::nodes::node_enum::count(KINDS, 0)] = $crate::nodes::node_enum::join(KINDS, 0);
+                const MARKS: [&str; $crate::nodes::node_enum::count(KINDS, 1)] = $crate::nodes::node_enum::join(KINDS, 1);
+                const MESSAGES: [&str; $crate::nodes::node_enum::count(KINDS, 2)] = $crate::nodes::node_enum::join(KINDS, 2);
+                if $crate::nodes::node_enum::are_known(KINDS) {
                     Some($crate::Vocabulary { roles: &ROLES, marks: &MARKS, messages: &MESSAGES })
                 } else {
                     None
                 }
             };
             fn message_kind(message: &$message) -> &'static str {
-                $(if !$crate::__private::node_enum::is_default(<$node as $crate::Node>::MESSAGE_KINDS) {
+                $(if !$crate::nodes::node_enum::is_default(<$node as $crate::Node>::MESSAGE_KINDS) {
                     return <$node as $crate::Node>::message_kind(message);
                 })+
                 // No node type sets `MESSAGE_KINDS`, but one might still override `message_kind`. Use the first name

@@ -1,4 +1,4 @@
 //! The engine's own observers: the trace of a run as lines of text, and the recording that the player shows.
 
-pub(crate) mod recording;
-pub(crate) mod trace;
+pub mod recording;
+pub mod trace;

@@ -5,23 +5,23 @@
 //! client that is configured with `retry` instead of a list of layers adds policies as [`Guard`]s. Policies do not wait
 //! or set timers; their caller does. Server-side policies are in the `models` crate.
 
-pub(crate) mod backoff;
-pub(crate) mod breaker;
-pub(crate) mod bucket;
-pub(crate) mod budget;
-pub(crate) mod bulkhead;
-pub(crate) mod coalesce;
-pub(crate) mod concurrency;
-pub(crate) mod concurrency_limits;
-pub(crate) mod custom;
+pub mod backoff;
+pub mod breaker;
+pub mod bucket;
+pub mod budget;
+pub mod bulkhead;
+pub mod coalesce;
+pub mod concurrency;
+pub mod concurrency_limits;
+pub mod custom;
 pub(crate) mod failures;
-pub(crate) mod hedge;
+pub mod hedge;
 pub(crate) mod layer;
 mod outcome;
 pub(crate) mod resilience4j;
-pub(crate) mod retry;
+pub mod retry;
 mod shared_state;
-pub(crate) mod stack;
+pub mod stack;
 pub(crate) mod throttle;
 pub(crate) mod window;
 

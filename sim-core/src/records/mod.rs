@@ -1,19 +1,19 @@
 //! `Record`, the result of a run. Checkers, metrics and reports read only the record, never the engine's state.
 
-pub(crate) mod audit;
-pub(crate) mod debug_format;
-pub(crate) mod escape;
+pub mod audit;
+pub mod debug_format;
+pub mod escape;
 pub(crate) mod groups;
-pub(crate) mod history;
+pub mod history;
 mod injection;
-pub(crate) mod involved;
+pub mod involved;
 mod limit;
-pub(crate) mod progress;
-pub(crate) mod series;
-pub(crate) mod shared_list;
+pub mod progress;
+pub mod series;
+pub mod shared_list;
 mod shared_reads;
 pub(crate) mod stored;
-pub(crate) mod terminology;
+pub mod terminology;
 
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};

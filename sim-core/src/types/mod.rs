@@ -1,13 +1,13 @@
 //! Basic types: time, units, addresses, operations and their values, and descriptions of settings.
 
-pub(crate) mod config_error;
+pub mod config_error;
 pub mod describe;
-pub(crate) mod describe_notes;
-pub(crate) mod nearest;
-pub(crate) mod number;
-pub(crate) mod peer;
-pub(crate) mod quantity;
-pub(crate) mod time;
-pub(crate) mod units;
-pub(crate) mod value;
-pub(crate) mod vocabulary;
+pub mod describe_notes;
+pub mod nearest;
+pub mod number;
+pub mod peer;
+pub mod quantity;
+pub mod time;
+pub mod units;
+pub mod value;
+pub mod vocabulary;

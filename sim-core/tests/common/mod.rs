@@ -4,10 +4,12 @@
 
 use std::ops::ControlFlow;
 
-use sim_core::__private::clients::RetryConfig;
-use sim_core::__private::{
-    Backoff, ClientConfig, KeyDistribution, OperationKind, Record, Values, WorldConfig,
-};
+use sim_core::clients::ClientConfig;
+use sim_core::clients::retry::RetryConfig;
+use sim_core::clients::workload::{KeyDistribution, OperationKind, Values};
+use sim_core::engine::WorldConfig;
+use sim_core::policy::backoff::Backoff;
+use sim_core::records::Record;
 use sim_core::{
     Context, Distribution, LinkConfig, Load, Node, Peer, Rate, Reply, Request, SimDuration, SyncId,
     SyncResult, Time, Value, WorkloadConfig, World,

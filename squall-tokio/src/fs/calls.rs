@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 use std::task::{Context, Poll};
 
-use sim_core::__private::TaskEvent;
+use sim_core::nodes::tasks::TaskEvent;
 
 use super::names::shown;
 use super::pending::Write;

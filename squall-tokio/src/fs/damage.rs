@@ -3,7 +3,8 @@
 use std::path::Path;
 
 use disk::{Damage, SECTOR_BYTES};
-use sim_core::__private::{DelegatedFault, Fault};
+use sim_core::faults::Fault;
+use sim_core::nodes::machine::DelegatedFault;
 use sim_core::{Context, Ratio, Rng};
 
 use super::names::shown;

@@ -11,7 +11,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::task::{Context, Poll, ready};
 
 use disk::Handle;
-use sim_core::__private::TaskEvent::{Reads, Writes};
+use sim_core::nodes::tasks::TaskEvent::{Reads, Writes};
 use tokio::io::{AsyncRead, AsyncSeek, AsyncWrite, ReadBuf};
 
 use super::Metadata;

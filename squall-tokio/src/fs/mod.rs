@@ -16,8 +16,8 @@ use std::io::{self, ErrorKind};
 use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
-use sim_core::__private::TaskEvent::{Reads, Writes};
 use sim_core::Rng;
+use sim_core::nodes::tasks::TaskEvent::{Reads, Writes};
 
 use crate::runtime::ambient;
 use crate::runtime::process::Process;

@@ -5,7 +5,7 @@ use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 
 use disk::Handle;
-use sim_core::__private::TaskName;
+use sim_core::nodes::tasks::TaskName;
 
 use super::inode::Inode;
 use crate::runtime::scheduler;

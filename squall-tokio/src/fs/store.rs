@@ -8,8 +8,8 @@ use std::task::{self, Poll, Waker, ready};
 use std::time::Duration;
 
 use disk::{Bytes as _, Disk, FileId, Handle, PowerLoss, Scope, SyncOutcome, Target, Ticket};
-use models::__private::FileSystem;
-use sim_core::__private::{LostChange, MachineEvent};
+use models::interface::file_system::FileSystem;
+use sim_core::nodes::machine::{LostChange, MachineEvent};
 use sim_core::{Context, Crash, SyncId, SyncResult, Time};
 
 use super::inode::Inode;

@@ -4,7 +4,7 @@ use std::io;
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-use sim_core::__private::FxIndexMap;
+use sim_core::collections::FxIndexMap;
 use transport::{Error, Packet, SocketId, Stack};
 
 use crate::kernel::nanoseconds;

@@ -2,8 +2,8 @@
 
 use std::cell::Cell;
 
-use sim_core::__private::{TaskName, TaskOrigin};
 use sim_core::Rng;
+use sim_core::nodes::tasks::{TaskName, TaskOrigin};
 
 use crate::platform;
 

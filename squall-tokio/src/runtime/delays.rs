@@ -3,7 +3,9 @@
 //! An order is tokio's own plus a few delays, so `shrink` can remove them one by one. A draw belongs to a position in one
 //! task, and does not depend on the other tasks.
 
-use sim_core::__private::{MachineEvent, TaskDelay, TaskEvent, TaskName, content_hash};
+use sim_core::env::fingerprint::content_hash;
+use sim_core::nodes::machine::MachineEvent;
+use sim_core::nodes::tasks::{TaskDelay, TaskEvent, TaskName};
 use sim_core::{Rng, SimDuration};
 
 use super::ambient::TICK_NS;

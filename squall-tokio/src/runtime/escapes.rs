@@ -1,7 +1,7 @@
 //! The ways in which a node's code leaves the simulation, and their replacements.
 
-use models::__private::FaultReach;
-use sim_core::__private::Escape;
+use models::interface::runtime::FaultReach;
+use sim_core::records::escape::Escape;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Kind {

@@ -8,8 +8,9 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use sim_core::__private::{Command, MachineEvent, TaskName, TaskOrigin};
 use sim_core::Peer;
+use sim_core::nodes::machine::MachineEvent;
+use sim_core::nodes::tasks::{Command, TaskName, TaskOrigin};
 use tokio::runtime::event_loop::LocalEventLoop;
 use tokio::runtime::{Builder, RngSeed};
 

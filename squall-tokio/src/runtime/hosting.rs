@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use models::__private::{Hosting, Runtime};
+use models::interface::runtime::{Hosting, Runtime};
 
 use super::run::{CURRENT, Run};
 use super::{executor, logs, self_check, statics, watchdog};

@@ -4,7 +4,7 @@ use std::cell::Cell;
 use std::io;
 use std::sync::LazyLock;
 
-use sim_core::__private::Effect;
+use sim_core::nodes::Effect;
 use tracing::dispatcher::DefaultGuard;
 use tracing::{Dispatch, Level};
 use tracing_subscriber::filter::{Targets, dynamic_filter_fn};

@@ -6,9 +6,9 @@ use std::io::Write as _;
 use std::panic::{self, PanicHookInfo};
 use std::sync::{Arc, Weak};
 
-use scenarios::__private::panics::Filter;
-use sim_core::__private::{TaskOrigin, source_line};
+use scenarios::runner::panics::Filter;
 use sim_core::Peer;
+use sim_core::nodes::tasks::{TaskOrigin, source_line};
 
 use super::ambient;
 use super::escapes::Kind;
@@ -38,7 +38,7 @@ thread_local! {
 }
 
 pub(super) fn install_hook() {
-    scenarios::__private::install_hook(Some(&TaskFilter));
+    scenarios::runner::panics::install_hook(Some(&TaskFilter));
 }
 
 /// Makes a panic on this real thread fail the run of the process that has started it, while that process lives.
@@ -121,7 +121,7 @@ impl Panic {
     /// Continues the panic on the run's thread.
     pub(crate) fn raise(self) -> ! {
         match self.line {
-            Some(line) => scenarios::__private::panics::resume(line, self.message),
+            Some(line) => scenarios::runner::panics::resume(line, self.message),
             None => panic::resume_unwind(Box::new(self.message)),
         }
     }

@@ -6,9 +6,11 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU32};
 use std::sync::{Arc, Weak};
 
-use models::__private::FaultReach;
-use sim_core::__private::{Command, MachineEvent, TaskEvent, TaskName, TaskOrigin, content_hash};
+use models::interface::runtime::FaultReach;
 use sim_core::Peer;
+use sim_core::env::fingerprint::content_hash;
+use sim_core::nodes::machine::MachineEvent;
+use sim_core::nodes::tasks::{Command, TaskEvent, TaskName, TaskOrigin};
 
 use super::ambient;
 use super::escapes::Kind;

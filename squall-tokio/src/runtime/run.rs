@@ -6,9 +6,10 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, OnceLock};
 
-use models::__private::{FaultReach, Hosting, RuntimeSpec};
-use sim_core::__private::{Effect, MachineEvent};
+use models::interface::runtime::{FaultReach, Hosting, RuntimeSpec};
 use sim_core::Peer;
+use sim_core::nodes::Effect;
+use sim_core::nodes::machine::MachineEvent;
 
 use super::escapes::Kind;
 use super::panics::Panic;

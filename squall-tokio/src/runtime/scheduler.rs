@@ -7,7 +7,8 @@ use std::cell::{Cell, RefCell};
 use std::panic::Location;
 use std::sync::Arc;
 
-use sim_core::__private::{FxIndexMap, TaskEvent, TaskName, TaskOrigin};
+use sim_core::collections::FxIndexMap;
+use sim_core::nodes::tasks::{TaskEvent, TaskName, TaskOrigin};
 use tokio::runtime::{Builder, TaskMeta};
 use tokio::task::{AbortHandle, Id, coop};
 

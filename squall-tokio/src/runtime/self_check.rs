@@ -9,7 +9,7 @@ use std::task::{Context, Wake, Waker};
 use std::thread::Thread;
 use std::time::{Duration, UNIX_EPOCH};
 
-use sim_core::__private::TaskDelay;
+use sim_core::nodes::tasks::TaskDelay;
 use sim_core::{Peer, SimDuration};
 use tokio::task::{coop, spawn_blocking, spawn_local};
 use tokio::time::Instant;

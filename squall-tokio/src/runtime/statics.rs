@@ -8,8 +8,8 @@ use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
-use sim_core::__private::TaskOrigin;
 use sim_core::Peer;
+use sim_core::nodes::tasks::TaskOrigin;
 
 use crate::shared::Shared;
 

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
-use sim_core::__private::{TaskName, TaskOrigin};
+use sim_core::nodes::tasks::{TaskName, TaskOrigin};
 use tokio::runtime::Builder;
 use tracing::dispatcher::DefaultGuard;
 

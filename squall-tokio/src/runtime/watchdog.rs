@@ -8,7 +8,8 @@ use std::sync::atomic::{AtomicU64, AtomicUsize};
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
-use sim_core::__private::{FxIndexMap, TaskOrigin, source_line};
+use sim_core::collections::FxIndexMap;
+use sim_core::nodes::tasks::{TaskOrigin, source_line};
 use sim_core::{Peer, SimDuration};
 
 use super::process::Process;

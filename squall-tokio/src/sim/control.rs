@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::time::Duration;
 
-use sim_core::__private::{Command, Effect, MachineEvent};
+use sim_core::nodes::Effect;
+use sim_core::nodes::machine::MachineEvent;
+use sim_core::nodes::tasks::Command;
 use sim_core::{Crash, Peer};
 
 use crate::net::links::{Link, Links};

@@ -3,8 +3,10 @@
 use std::panic::Location;
 use std::time::Duration;
 
-use sim_core::__private::{Effect, FxIndexMap, TaskOrigin, source_line};
 use sim_core::Peer;
+use sim_core::collections::FxIndexMap;
+use sim_core::nodes::Effect;
+use sim_core::nodes::tasks::{TaskOrigin, source_line};
 
 use crate::runtime::executor;
 use crate::runtime::process::Process;

@@ -2,7 +2,10 @@
 
 use std::sync::atomic::Ordering::Relaxed;
 
-use scenarios::__private::{Capsule, ModelSpec, Outcome, ValidScenario, attempt};
+use scenarios::format::capsule::Capsule;
+use scenarios::format::schema::ModelSpec;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{Outcome, attempt};
 
 use super::Test;
 use super::script::TestHosts;

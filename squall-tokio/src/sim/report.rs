@@ -4,11 +4,18 @@ use std::io::Write as _;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use scenarios::__private::replay::whole_trace;
-use scenarios::__private::{
-    self as private, Budget, Caveat, CaveatTally, Outcome, SEED_VARIABLE, ValidScenario, attempt,
-    determinism, narrate, only_seed, par_map, shrink,
-};
+use bugs::explain::{Budget, narrate};
+use bugs::hunt;
+use bugs::shrink::shrink;
+use checks::findings::Kind;
+use scenarios::campaigns::caveat_tally::CaveatTally;
+use scenarios::campaigns::test_seed::{SEED_VARIABLE, only_seed};
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::caveats::Caveat;
+use scenarios::runner::panics;
+use scenarios::runner::parallel::par_map;
+use scenarios::runner::replay::whole_trace;
+use scenarios::runner::{Outcome, attempt, determinism};
 use sim_core::SimDuration;
 
 use super::script::{FINISHED, HEAD_START, TestHosts};
@@ -60,12 +67,12 @@ pub(super) fn hunt(test: Test) -> Result<(), String> {
     // Faults belong in the time in which the clients work. The hunt lengthens it for a long fault.
     let duration = SimDuration(first.record.ended.0).times(1.5);
     let time_limit =
-        test.time_limit.saturating_add(RECOVERY + duration.saturating_add(private::hunt::STRETCH_MAX).into());
+        test.time_limit.saturating_add(RECOVERY + duration.saturating_add(hunt::STRETCH_MAX).into());
     let patient = Test { time_limit, ..test };
     let loaded = load(&patient, duration)?;
-    let goes_on = &mut |found: &private::Hunt| found.runs < patient.seeds && found.bugs.is_empty();
+    let goes_on = &mut |found: &hunt::Hunt| found.runs < patient.seeds && found.bugs.is_empty();
     let seed = only_seed().unwrap_or(1);
-    let found = private::hunt(&loaded, None, seed, &NEVER, goes_on)?;
+    let found = hunt::hunt(&loaded, None, seed, &NEVER, goes_on)?;
     if let Some(bug) = found.bugs.first() {
         let report = explain(&patient, &bug.capsule.loaded, bug.capsule.seed)?;
         return Err(format!(
@@ -75,7 +82,7 @@ pub(super) fn hunt(test: Test) -> Result<(), String> {
     }
     print!("{} runs without a failure\n{}", found.runs, found.tried.summary(&loaded.scenario, true));
     warn(&loaded, &found.caveats.clone().without_chaos());
-    match found.unjudged.get(&private::hunt::Cause::Limit) {
+    match found.unjudged.get(&hunt::Cause::Limit) {
         Some(cut) => Err(format!("{} of {} runs have no verdict: {}", cut.runs, found.runs, cut.detail)),
         None if found.has_judged_nothing() => Err("no run of the hunt has a verdict".into()),
         None => Ok(()),
@@ -126,7 +133,7 @@ fn explain(test: &Test, loaded: &ValidScenario, seed: u64) -> Result<String, Str
         loaded.name,
         lines[0]
     );
-    let Ok(mut small) = shrink(loaded, seed, Some(private::panics::CHECK), &|_| {}, &NEVER) else {
+    let Ok(mut small) = shrink(loaded, seed, Some(panics::CHECK), &|_| {}, &NEVER) else {
         return Ok(lines.join("\n"));
     };
     // The shrunk run ends just after its failure. A trial has passed only once its clients have returned.
@@ -142,10 +149,10 @@ fn explain(test: &Test, loaded: &ValidScenario, seed: u64) -> Result<String, Str
     );
     let mut causes = Vec::new();
     // The report ends with the panic itself.
-    for cause in story.causes.iter().filter(|cause| cause.kind != private::findings::Kind::Violation) {
+    for cause in story.causes.iter().filter(|cause| cause.kind != Kind::Violation) {
         if !cause.trials.is_empty() {
             causes.push(cause.text.clone());
-        } else if cause.kind != private::findings::Kind::UnsyncedWrite {
+        } else if cause.kind != Kind::UnsyncedWrite {
             causes.push(format!("{} No trial has tested this alone.", cause.text));
         } else if needs_power_loss {
             causes

@@ -9,10 +9,10 @@ use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use models::__private::Capabilities;
-use models::{Cluster, Knob, Model};
+use models::interface::capabilities::Capabilities;
+use models::interface::{Cluster, Knob, Model};
 use serde::{Deserialize, Serialize};
-use sim_core::__private::Shape;
+use sim_core::types::describe::Shape;
 use sim_core::{ConfigError, Crash, Describe, NodeGroup, Peer};
 
 use super::{Result, Test, hang};
@@ -133,7 +133,7 @@ pub(super) fn power_loss() -> Crash {
 
 impl TestHosts {
     pub(super) fn register(test: Test) -> std::result::Result<TestHosts, String> {
-        scenarios::register::<TestHosts, _>();
+        scenarios::format::schema::registry::register::<TestHosts, _>();
         let sim = Sim::of(&test);
         let (names, clients) = (sim.names(), sim.nodes.len() - sim.hosts);
         Directory::validate(&names)?;

@@ -1,8 +1,8 @@
 //! Selects the model to check a history against: the one given with `--model`, or one inferred from the history's
 //! operations and its store (the directory in which Jepsen saved the test).
 
-use checks::__private::{Bounds, FileDetails, Query, QueryArgs, infer};
-use checks::ParsedHistory;
+use checks::histories::{FileDetails, ParsedHistory};
+use checks::query::{Bounds, Query, QueryArgs, infer};
 use sim_core::Value;
 
 use super::CheckArgs;

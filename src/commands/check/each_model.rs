@@ -1,6 +1,7 @@
 //! The text and the JSON of the verdict of each consistency model that the user named.
 
-use checks::__private::{ModelVerdict, QueryResult};
+use checks::query::QueryResult;
+use checks::query::each_model::ModelVerdict;
 use checks::verdict::Verdict;
 use serde_json::{Value, json};
 

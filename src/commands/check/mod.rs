@@ -13,14 +13,15 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-use checks::__private::{
-    Clock, ModelVerdict, NilReads, QueryResult, Reading, UnsupportedOperation, each_model, operation_line,
-    operation_lines, operation_word, read_value, spelling, unread_fields,
+use checks::histories::{
+    Clock, Format, FormatError, NilReads, ParsedHistory, ReadOptions, Reading, operation_line,
+    operation_lines, operation_word, read_history, read_value, spelling, unread_fields,
 };
+use checks::query::each_model::{ModelVerdict, each_model};
+use checks::query::{QueryResult, UnsupportedOperation};
 use checks::verdict::Verdict;
-use checks::{Format, FormatError, ParsedHistory, ReadOptions, read_history};
 use clap::Args;
-use reports::__private::ViolationContext;
+use reports::data::violation_context::ViolationContext;
 use serde_json::{Value, json};
 use sim_core::SimDuration;
 

@@ -7,7 +7,7 @@ use std::fs::File;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
-use checks::__private::MAELSTROM_WORKLOADS;
+use checks::query::MAELSTROM_WORKLOADS;
 
 use crate::out_dir::{HISTORY_EDN, HISTORY_JSON};
 

@@ -6,11 +6,12 @@ use std::process::ExitCode;
 use std::time::UNIX_EPOCH;
 
 use anyhow::Context;
-use reports::__private::{Fleet, FleetFailure, PAGE, fleet_page};
-use scenarios::__private::findings::Cause;
-use scenarios::__private::replay::command;
-use scenarios::__private::{RUN_MANIFEST, RunFindings, run};
-use scenarios::RunOptions;
+use bugs::findings::{Cause, RunFindings};
+use reports::pages::atomic_write::PAGE;
+use reports::pages::fleet::{Fleet, FleetFailure, fleet_page};
+use scenarios::campaigns::manifest::RUN_MANIFEST;
+use scenarios::runner::replay::command;
+use scenarios::runner::{RunOptions, run};
 
 use super::arguments::ReportArgs;
 use super::job::{RESULT, State};

@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use scenarios::__private::{MANIFEST, command_name, quoted};
-use scenarios::{build, program};
+use scenarios::format::build_id::{build, command_name, program};
+use scenarios::format::escape::quoted;
 use serde::{Deserialize, Serialize};
-use sim_core::__private::content_hash;
+use sim_core::env::fingerprint::content_hash;
 
 use super::CommandPlan;
 use super::arguments::ClusterArgs;
@@ -16,6 +16,7 @@ use super::engine::{Queue, SHARD_SCRIPT, Scheduler};
 use super::shell::sh_quote;
 use crate::cli::error::{CliError, cli_error};
 use crate::commands::merge::MergeArgs;
+use crate::shards::MANIFEST;
 
 /// Name of the file that stores a job's `State`.
 pub const STATE_FILE: &str = "job.json";
@@ -139,7 +140,7 @@ impl<'a> Job<'a> {
         output::folder::create(&self.dir.join("shards"))?;
         output::folder::write(&self.dir, SHARD_SCRIPT, self.script())?;
         output::folder::write(&self.dir, self.engine.file(), self.engine.text(self))?;
-        for stale in self.folders().iter().filter(|dir| scenarios::__private::shard::is_stale(dir)) {
+        for stale in self.folders().iter().filter(|dir| crate::shards::is_stale(dir)) {
             output::folder::remove(stale, MANIFEST)?;
         }
         self.save_state(&state)?;

@@ -10,10 +10,10 @@ use std::path::Path;
 
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
-use scenarios::__private::quoted;
+use scenarios::format::escape::quoted;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use sim_core::__private::counted;
+use sim_core::types::number::counted;
 
 use super::engine::{Pending, SHARD_SCRIPT, Waiting};
 use super::job::Job;

@@ -19,14 +19,16 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use clap::Parser as _;
-use scenarios::__private::{Manifest, SeedShard, quoted};
-use sim_core::__private::counted;
+use scenarios::campaigns::seeds::SeedShard;
+use scenarios::format::escape::quoted;
+use sim_core::types::number::counted;
 
 use crate::cli::error::{CliError, cli_error};
 use crate::cli::signals::on_ctrl_c_with;
 use crate::cli::{Cli, Command};
 use crate::commands::{compare, merge, sweep};
 use crate::out_dir::deferred_errors;
+use crate::shards::Manifest;
 use arguments::{ClusterArgs, ClusterCommand, RawArgs};
 use engine::{Queue, Scheduler};
 use job::{Job, State};
@@ -137,7 +139,7 @@ struct CommandPlan {
 
 /// Parses the command and plans its runs just as each shard will later, so that errors are reported before submission.
 fn plan_command(name: &str, words: &[String]) -> Result<CommandPlan, CliError> {
-    if words.iter().any(|word| word == scenarios::__private::STDIN) {
+    if words.iter().any(|word| word == scenarios::format::input::STDIN) {
         return Err(cli_error(
             "the workers cannot read standard input; save the scenario in a file that they share",
         ));
@@ -165,7 +167,7 @@ fn plan_command(name: &str, words: &[String]) -> Result<CommandPlan, CliError> {
     match &command {
         Command::Explore(args) => {
             let (scenario, seeds) = (&args.scenario.scenario, args.seeds.from..args.seeds.until);
-            let loaded = scenarios::__private::load(scenario, &args.scenario.set)?;
+            let loaded = scenarios::resolve::load(scenario, &args.scenario.set)?;
             planned.runs = Some(seeds.end - seeds.start);
             planned.scenarios.push(loaded.hash.clone());
             planned.manifest = Some(Manifest::of_exploration(scenario, &loaded, seeds, SeedShard::WHOLE));
@@ -178,7 +180,7 @@ fn plan_command(name: &str, words: &[String]) -> Result<CommandPlan, CliError> {
         Command::Hunt(args) => {
             planned
                 .scenarios
-                .push(scenarios::__private::load(&args.scenario.scenario, &args.scenario.set)?.hash);
+                .push(scenarios::resolve::load(&args.scenario.scenario, &args.scenario.set)?.hash);
         }
         _ => {}
     }

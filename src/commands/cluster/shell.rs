@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use scenarios::__private::quoted;
+use scenarios::format::escape::quoted;
 
 use crate::cli::error::{CliError, cli_error};
 
@@ -18,7 +18,7 @@ pub fn run_in(dir: &Path, args: &[impl AsRef<str>]) -> Result<String, CliError> 
     let mut command = Command::new(args[0]);
     // The job's files have only their names, and Slurm passes them on.
     #[cfg(feature = "programs")]
-    command.envs(scenarios::programs::__private::Consent::granted().env);
+    command.envs(programs::consent::Consent::granted().env);
     let output = command.args(&args[1..]).current_dir(dir).output();
     let output = output.map_err(|error| cli_error(format!("{}: {error}", args[0])))?;
     if !output.status.success() {

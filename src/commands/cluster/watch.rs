@@ -7,8 +7,9 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use scenarios::__private::{RUNS, WORLDS, causes};
-use sim_core::__private::{counted, rough_duration};
+use scenarios::campaigns::log::{RUNS, WORLDS};
+use scenarios::explore::causes;
+use sim_core::types::number::{counted, rough_duration};
 
 use super::engine::{Pending, Queue};
 use super::job::Job;

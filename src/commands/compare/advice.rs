@@ -1,8 +1,10 @@
 //! The recommendation for all days, with its trade, as sentences and as JSON.
 
-use scenarios::__private::compare::{Balance, Item, Objection, Severity, Verdict};
-use scenarios::__private::replay::command;
+use scenarios::runner::replay::command;
 use serde_json::{Value, json};
+use studies::bad_days::Severity;
+use studies::compare::all_days::balance::{Balance, Item, Verdict};
+use studies::compare::all_days::recommendation::Objection;
 
 use super::review::Review;
 

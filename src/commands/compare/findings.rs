@@ -1,10 +1,10 @@
 //! The findings of a comparison, which its text, its JSON document and its pages share.
 
-use checks::Summary;
-use reports::__private::{Curves, Spacing};
-use scenarios::__private::RunTable;
-use scenarios::__private::compare::Judged;
+use checks::stats::summary::Summary;
+use reports::data::curve::{Curves, Spacing};
+use scenarios::campaigns::RunTable;
 use serde_json::Value;
+use studies::compare::review::Judged;
 
 use super::review::Review;
 use super::{overview, phase_table};

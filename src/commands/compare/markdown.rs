@@ -2,8 +2,8 @@
 
 use std::fmt::Write as _;
 
-use scenarios::__private::visible;
-use sim_core::__private::counted;
+use scenarios::format::escape::visible;
+use sim_core::types::number::counted;
 
 use super::findings::Findings;
 use super::review::{NO_BAD_DAYS, Review, caveats, regression};

@@ -17,13 +17,21 @@ use std::sync::atomic::AtomicBool;
 
 use clap::{Args, ValueHint};
 use output::{Kind, Target};
-use scenarios::__private::compare::{Coverage, Judged, has_unknowns, refute};
-use scenarios::__private::{
-    Folder, Gate, Manifest, Requirement, SeedShard, Vary, WORLDS, listed, quoted, sources,
-};
-use scenarios::Campaign;
+use scenarios::campaigns::Campaign;
+use scenarios::campaigns::folder::Folder;
+use scenarios::campaigns::log::WORLDS;
+use scenarios::campaigns::seeds::SeedShard;
+use scenarios::format::escape::quoted;
 use serde_json::Value;
 use sim_core::Ratio;
+use studies::compare::Gate;
+use studies::compare::all_days::days::Coverage;
+use studies::compare::all_days::refutation::refute;
+use studies::compare::file::sources;
+use studies::compare::review::{Judged, has_unknowns};
+use studies::options::goal::Requirement;
+use studies::options::parameter::listed;
+use studies::options::vary::Vary;
 
 use crate::cli::arguments::{Detail, LimitArgs, Seeds, seeds};
 use crate::cli::error::{CliError, cli_error};
@@ -31,6 +39,7 @@ use crate::cli::signals::{self, on_ctrl_c, quietly};
 use crate::cli::{campaign, determinism_guard};
 use crate::out_dir::folder::{self, Contents};
 use crate::out_dir::{charts, deferred_errors, tables, target};
+use crate::shards::Manifest;
 use crate::study::answer::Answer;
 use crate::study::metric_names;
 use crate::terminal;

@@ -1,10 +1,10 @@
 //! The one-screen summary that `compare` prints if neither `--metric` nor the comparison file selects metrics.
 
-use checks::__private::metric::{Kind, kind};
-use checks::__private::{Better, is_per_client};
-use scenarios::__private::compare::Plan;
-use scenarios::__private::{Comparison, MetricComparison};
-use sim_core::__private::{counted, rounded_to};
+use checks::metric::declaration::Kind;
+use checks::metric::descriptor::Better;
+use checks::metric::{is_per_client, kind};
+use sim_core::types::number::{counted, rounded_to};
+use studies::compare::{Comparison, MetricComparison, Plan};
 
 use crate::terminal::summary::metrics::MainMetrics;
 use crate::terminal::table::Column::{Left, Right};

@@ -1,8 +1,8 @@
 //! Builds the phase table that `compare` prints and charts for replicated stores. It shows availability, staleness and
 //! latency in three phases: before, during and after a fault. This quantifies the CAP and PACELC trade-offs.
 
-use reports::__private::{Mean, Measure, PhaseTable, Unit};
-use scenarios::__private::Comparison;
+use reports::data::phases::{Mean, Measure, PhaseTable, Unit};
+use studies::compare::Comparison;
 
 use crate::terminal::table::Column::{Left, Right};
 use crate::terminal::table::Table;

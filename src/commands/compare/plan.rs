@@ -1,9 +1,13 @@
 //! Turns the command line of `compare` into a plan.
 
-use scenarios::__private::compare::{Plan, has_unknowns, main_metrics};
-use scenarios::__private::{
-    Candidate, MARGIN, Metric, SeedShard, Source, candidates, load, reject_duplicates, sources,
-};
+use scenarios::campaigns::Candidate;
+use scenarios::campaigns::seeds::SeedShard;
+use scenarios::resolve::load;
+use studies::compare::dominance::MARGIN;
+use studies::compare::file::sources;
+use studies::compare::review::{has_unknowns, main_metrics};
+use studies::compare::{Plan, Source, candidates, reject_duplicates};
+use studies::options::metric::Metric;
 
 use super::CompareArgs;
 use crate::cli::error::{CliError, cli_error};

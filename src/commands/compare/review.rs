@@ -2,14 +2,19 @@
 
 use std::sync::OnceLock;
 
-use checks::__private::{Aspect, Percentile, metric};
-use scenarios::__private::compare::{
-    Coverage, Judged, Recommendation, Regression, Reservations, amount, weight,
-};
-use scenarios::__private::{CaveatTally, RunKey, varied};
-use scenarios::Campaign;
+use checks::metric;
+use checks::metric::served::{Aspect, Percentile};
+use scenarios::campaigns::caveat_tally::CaveatTally;
+use scenarios::campaigns::{Campaign, RunKey};
 use serde_json::{Value, json};
-use sim_core::__private::{number, percent_trimmed};
+use sim_core::types::number::{number, percent_trimmed};
+use studies::compare::all_days::balance::weight;
+use studies::compare::all_days::days::Coverage;
+use studies::compare::all_days::recommendation::Recommendation;
+use studies::compare::reservations::Reservations;
+use studies::compare::review::{Judged, Regression};
+use studies::harm::amount;
+use studies::varied::caveats;
 
 use crate::cli::error::CliError;
 
@@ -185,7 +190,7 @@ fn rows(day: &Judged) -> Vec<Vec<String>> {
         let mean = |candidate| {
             let values =
                 day.found.seeds.iter().filter_map(|&seed| day.runs.value(RunKey { seed, candidate }, name));
-            Some(checks::Summary::of(values.collect())?.mean)
+            Some(checks::stats::summary::Summary::of(values.collect())?.mean)
         };
         (0..day.found.labels.len()).map(mean).collect()
     };
@@ -215,7 +220,7 @@ fn rows(day: &Judged) -> Vec<Vec<String>> {
 
 pub(super) fn caveats(day: &Judged) -> CaveatTally {
     let metrics: Vec<String> = day.found.metrics.keys().cloned().collect();
-    let all = varied::of_study(&day.plan.candidates, &metrics, &day.runs);
+    let all = caveats::of_study(&day.plan.candidates, &metrics, &day.runs);
     day.reservations.qualify(all)
 }
 

@@ -1,11 +1,15 @@
 //! Formats a comparison for the terminal.
 
-use checks::__private::metric::is_latency;
-use reports::__private::Estimate;
-use scenarios::__private::compare::{Judged, SEEDS_TO_SCREEN};
-use scenarios::__private::replay::command;
-use scenarios::__private::{Comparison, MetricComparison, RunTable, direction_name, quoted};
-use sim_core::__private::{counted, difference_with_interval, percent_trimmed, rounded_to};
+use checks::metric::is_latency;
+use reports::data::estimate::Estimate;
+use scenarios::campaigns::RunTable;
+use scenarios::format::escape::quoted;
+use scenarios::runner::replay::command;
+use sim_core::types::number::{counted, difference_with_interval, percent_trimmed, rounded_to};
+use studies::compare::all_days::refutation::SEEDS_TO_SCREEN;
+use studies::compare::review::Judged;
+use studies::compare::{Comparison, MetricComparison};
+use studies::options::metric::direction_name;
 
 use super::findings::Findings;
 use super::review::Review;

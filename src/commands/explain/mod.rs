@@ -5,8 +5,8 @@ mod path;
 use std::process::ExitCode;
 
 use clap::{Args, ValueHint};
-use scenarios::__private::{Term, catalog};
-use scenarios::program;
+use scenarios::catalog::{self, Term};
+use scenarios::format::build_id::program;
 
 use crate::cli::error::{CliError, cli_error};
 use crate::terminal;

@@ -2,7 +2,9 @@
 
 use std::process::ExitCode;
 
-use scenarios::__private::{FieldPath, catalog, field_paths, load};
+use scenarios::catalog;
+use scenarios::catalog::field_paths::{self, FieldPath};
+use scenarios::resolve::load;
 
 use crate::cli::error::{CliError, cli_error};
 use crate::commands::explain::ExplainArgs;

@@ -5,12 +5,14 @@ pub(crate) mod text;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
+use bugs::hunt::is_hunted;
 use clap::{Args, ValueHint};
-use scenarios::__private::replay::command;
-use scenarios::__private::{
-    Explored, Folder, Manifest, RUNS, SeedShard, ValidScenario, explore_with_caveats, is_hunted,
-};
-use scenarios::{Exploration, Seeds};
+use scenarios::campaigns::folder::Folder;
+use scenarios::campaigns::log::RUNS;
+use scenarios::campaigns::seeds::{SeedShard, Seeds};
+use scenarios::explore::{Exploration, Explored, explore_with_caveats};
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::replay::command;
 
 use crate::cli::arguments::{self, Detail, ScenarioArgs};
 use crate::cli::error::CliError;
@@ -18,6 +20,7 @@ use crate::cli::signals::{self, on_ctrl_c};
 use crate::cli::{campaign, determinism_guard, notes};
 use crate::out_dir::folder::{self, Contents};
 use crate::out_dir::{charts, tables};
+use crate::shards::Manifest;
 use crate::terminal;
 use crate::terminal::progress::ProgressMeter;
 use text::summary;
@@ -50,7 +53,7 @@ pub struct ExploreArgs {
 
 /// Runs a scenario with many seeds.
 pub fn explore(args: &ExploreArgs) -> Result<ExitCode, CliError> {
-    let loaded = scenarios::__private::load(&args.scenario.scenario, &args.scenario.set)?;
+    let loaded = scenarios::resolve::load(&args.scenario.scenario, &args.scenario.set)?;
     // `check_sample` prints those of programs.
     if loaded.scenario.model.external().is_none() {
         notes::beside_caveats(&loaded, args.json);

@@ -2,13 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use checks::__private::{FailureRate, Proportion, is_per_client};
-use models::__private::external::FAILED;
-use scenarios::__private::limits::CHECK;
-use scenarios::__private::replay::command;
-use scenarios::__private::{CheckSpec, Explored, SeedRun, ValidScenario};
-use scenarios::Exploration;
-use sim_core::__private::{counted, mean_with_interval};
+use checks::metric::failure_rate::FailureRate;
+use checks::metric::is_per_client;
+use checks::stats::proportion::Proportion;
+use models::interface::external::FAILED;
+use scenarios::explore::{Exploration, Explored, SeedRun};
+use scenarios::format::limits::CHECK;
+use scenarios::format::schema::CheckSpec;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::replay::command;
+use sim_core::types::number::{counted, mean_with_interval};
 
 use crate::terminal::phrases;
 use crate::terminal::screen::Screen;

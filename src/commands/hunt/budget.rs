@@ -2,8 +2,8 @@
 
 use std::time::{Duration, Instant};
 
-use scenarios::__private::{Hunt, ROUND};
-use sim_core::__private::{counted, short};
+use bugs::hunt::{Hunt, ROUND};
+use sim_core::types::number::{counted, short};
 
 use super::HuntArgs;
 use crate::terminal::progress_format::{REFRESH_INTERVAL, Update, is_json, now};

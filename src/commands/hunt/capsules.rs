@@ -4,7 +4,8 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use scenarios::__private::{Bug, panics};
+use bugs::hunt::Bug;
+use scenarios::runner::panics;
 
 use crate::cli::error::CliError;
 

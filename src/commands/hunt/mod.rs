@@ -9,15 +9,20 @@ use std::process::ExitCode;
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use bugs::hunt::exhaustive::{self, Search};
+use bugs::hunt::shard::{HUNTS, seeds_of};
+use bugs::hunt::{Bug, Hunt, HuntOptions, Strategy, hunt_with};
+use bugs::regressions::{Failing, Regressions, Review};
 use clap::builder::PossibleValue;
 use clap::{Args, ValueEnum, ValueHint};
-use scenarios::__private::exhaustive::Search;
-use scenarios::__private::replay::command;
-use scenarios::__private::{
-    Bug, Expect, Failing, Folder, HUNTS, Hunt, HuntOptions, Log, MANIFEST, Manifest, Regressions, Review,
-    RunManifest, SeedShard, Strategy, ValidScenario, exhaustive, hunt_with, seeds_of,
-};
-use sim_core::__private::counted;
+use scenarios::campaigns::folder::Folder;
+use scenarios::campaigns::log::Log;
+use scenarios::campaigns::manifest::RunManifest;
+use scenarios::campaigns::seeds::SeedShard;
+use scenarios::format::schema::Expect;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::replay::command;
+use sim_core::types::number::counted;
 use sim_core::{Fingerprint, SimDuration};
 
 use crate::cli::arguments::{Detail, ScenarioArgs};
@@ -27,6 +32,7 @@ use crate::cli::signals::{self, on_ctrl_c};
 use crate::findings::recheck_warning;
 use crate::out_dir::folder::{self, Contents};
 use crate::out_dir::{deferred_errors, tables};
+use crate::shards::{MANIFEST, Manifest};
 use crate::terminal;
 use budget::Budget;
 use capsules::HuntOutput;
@@ -135,7 +141,7 @@ impl ValueEnum for StrategyArg {
 
 /// Runs `squall hunt`.
 pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
-    let loaded = scenarios::__private::load(&args.scenario.scenario, &args.scenario.set)?;
+    let loaded = scenarios::resolve::load(&args.scenario.scenario, &args.scenario.set)?;
     let seed = args.seed.or(loaded.seed).unwrap_or(1);
     let folder = folder::open(
         args.out.as_deref(),

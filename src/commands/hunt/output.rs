@@ -2,15 +2,17 @@
 
 use std::fmt::Write as _;
 
+use bugs::hunt::{Bug, Cause, Changed, Hunt, Unjudged, is_hunted, judges};
+use bugs::regressions::Failing;
 use indexmap::IndexSet;
-use scenarios::__private::field_paths::standard;
-use scenarios::__private::hunt::Cause;
-use scenarios::__private::{
-    Bug, Changed, Failing, Hunt, Scenario, Unjudged, ValidScenario, file_argument, is_hunted, judges,
-};
-use scenarios::program;
+use scenarios::catalog::field_paths::standard;
+use scenarios::format::build_id::program;
+use scenarios::format::escape::file_argument;
+use scenarios::format::schema::Scenario;
+use scenarios::format::validated::ValidScenario;
 use serde_json::{Value, json};
-use sim_core::__private::{Fault, counted, number};
+use sim_core::faults::Fault;
+use sim_core::types::number::{counted, number};
 
 use crate::terminal::phrases;
 use crate::terminal::screen::Screen;

@@ -12,12 +12,14 @@ use std::process::ExitCode;
 use clap::{Args, ValueHint};
 use import::{Basis, Imported};
 use output::{Kind, Reason, Target};
-use scenarios::__private::{Notation, ValidScenario, convert, file_argument, quoted};
-use scenarios::program;
+use scenarios::format::build_id::program;
+use scenarios::format::escape::{file_argument, quoted};
+use scenarios::format::validated::ValidScenario;
 use serde_json::json;
-use sim_core::__private::{counted, duration, short, whole};
+use sim_core::types::number::{counted, duration, short, whole};
 
 use crate::cli::error::{CliError, cli_error, file_error};
+use crate::conversion::{Notation, convert};
 use crate::terminal::table::{Column, Table};
 use crate::terminal::{self, phrases};
 use reading::SamplingArgs;

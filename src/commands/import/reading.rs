@@ -4,8 +4,8 @@ use std::path::PathBuf;
 
 use clap::Args;
 use import::Input;
-use sim_core::__private::rough_bytes;
 use sim_core::Ratio;
+use sim_core::types::number::rough_bytes;
 
 use crate::cli::error::CliError;
 use crate::terminal::progress_format::{REFRESH_INTERVAL, Update, clear, has_line, is_json, now};

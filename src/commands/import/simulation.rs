@@ -4,10 +4,16 @@ use std::collections::BTreeMap;
 
 use import::validation::{EntryLoad, Load as Recorded, Prediction, matching_routes};
 use import::{Kind, NewSpan, Spans};
-use models::__private::SpanKind;
-use scenarios::__private::{Caveat, CaveatTally, Traces, ValidScenario};
-use scenarios::RunOptions;
-use sim_core::__private::{Arrivals, ClientConfig, OperationKind, Record};
+use models::interface::spans::SpanKind;
+use scenarios::campaigns::caveat_tally::CaveatTally;
+use scenarios::exports::spans::Traces;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::RunOptions;
+use scenarios::runner::caveats::Caveat;
+use sim_core::clients::ClientConfig;
+use sim_core::clients::load::Arrivals;
+use sim_core::clients::workload::OperationKind;
+use sim_core::records::Record;
 use sim_core::{Load, Rate, SimDuration};
 
 use crate::cli::error::{CliError, cli_error};
@@ -45,7 +51,7 @@ pub(super) fn simulate(
     let spans =
         recorded.zip(seconds).map_or(0.0, |(load, seconds)| 2.0 * load.spans_per_trace * rate * seconds);
     let every = (spans / SPANS_MAX).ceil().max(1.0);
-    let mut loaded = scenarios::__private::load(
+    let mut loaded = scenarios::resolve::load(
         name,
         &[overrides, &[format!("model.Service.trace_every={every}")]].concat(),
     )?;
@@ -64,7 +70,7 @@ pub(super) fn simulate(
     let mut has_retries = false;
     while seeds.map_or(runs < SEEDS_MAX && traces < TRACES_WANTED, |seeds| runs < seeds) {
         runs += 1;
-        let mut outcome = scenarios::__private::run(&loaded, runs, &RunOptions { unchecked: true });
+        let mut outcome = scenarios::runner::run(&loaded, runs, &RunOptions { unchecked: true });
         if let Some(check) = outcome.checks.last() {
             return Err(cli_error(format!("the run with seed {runs} ended early: {}", check.detail)));
         }
@@ -84,7 +90,8 @@ pub(super) fn simulate(
 /// Replaces the clients by a group for each recorded entry point that the scenario has.
 fn replace_load(loaded: &mut ValidScenario, recorded: &Recorded, seconds: f64) -> Result<(), CliError> {
     let scenario = &mut loaded.scenario;
-    let calls = scenario.model.settings::<models::Service>().map_or(&[][..], |graph| &graph.users.calls);
+    let calls =
+        scenario.model.settings::<models::services::Service>().map_or(&[][..], |graph| &graph.users.calls);
     let routes: Vec<(&str, &str)> =
         calls.iter().map(|call| (&*call.to, call.route.as_deref().unwrap_or(""))).collect();
     let mut groups = Vec::new();
@@ -162,7 +169,7 @@ fn load_of(entry: &EntryLoad, share: f64, seconds: f64) -> Option<Load> {
 /// Returns the spans as the applications would record them: a sidecar's time is part of its caller's span.
 fn spans_of(loaded: &ValidScenario, record: &Record) -> Spans {
     let (traces, mut spans) = (Traces::of(loaded, record), Spans::default());
-    let graph = loaded.scenario.model.settings::<models::Service>();
+    let graph = loaded.scenario.model.settings::<models::services::Service>();
     let is_sidecar = |name: &str| {
         name.ends_with("-sidecar")
             && graph

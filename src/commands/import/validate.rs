@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use clap::{Args, ValueHint};
 use import::validation::{HistogramChoice, Observation, Tolerance};
-use scenarios::__private::Folder;
+use scenarios::campaigns::folder::Folder;
 use sim_core::Ratio;
 
 use super::reading::{self, SamplingArgs};
@@ -75,8 +75,8 @@ impl ValidateArgs {
 /// Runs `squall validate`. Exits with 1 if a prediction is beyond the tolerance.
 pub fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     let (name, overrides) = (&args.scenario.scenario, &args.scenario.set);
-    let loaded = scenarios::__private::load(name, overrides)?;
-    let Some(graph) = loaded.scenario.model.settings::<models::Service>() else {
+    let loaded = scenarios::resolve::load(name, overrides)?;
+    let Some(graph) = loaded.scenario.model.settings::<models::services::Service>() else {
         let model = loaded.scenario.model.name();
         return Err(cli_error(format!(
             "{name} has the model {model}; `validate` requires a graph of services"

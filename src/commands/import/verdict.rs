@@ -4,10 +4,10 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use import::validation::{Curve, Figure, Row, Tolerance};
-use reports::__private::{RouteCurves, ValidationReport};
-use scenarios::__private::CaveatTally;
+use reports::data::validation::{RouteCurves, ValidationReport};
+use scenarios::campaigns::caveat_tally::CaveatTally;
 use serde_json::{Value, json};
-use sim_core::__private::{counted, duration, percent_trimmed, short, trimmed, whole};
+use sim_core::types::number::{counted, duration, percent_trimmed, short, trimmed, whole};
 
 use crate::terminal::phrases;
 use crate::terminal::screen::Screen;

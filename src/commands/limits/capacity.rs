@@ -5,11 +5,14 @@ use std::process::ExitCode;
 use std::sync::atomic::AtomicBool;
 
 use clap::{Args, ValueHint};
-use scenarios::__private::compare::unknown_json;
-use scenarios::__private::{
-    Capacity, CapacityPlan, DayCapacity, Folder, Log, Requirement, ValidScenario, with_jobs,
-};
+use scenarios::campaigns::folder::Folder;
+use scenarios::campaigns::log::Log;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::parallel::with_jobs;
 use serde_json::{Value, json};
+use studies::capacity::{Capacity, CapacityPlan, DayCapacity};
+use studies::compare::reservations::unknown_json;
+use studies::options::goal::Requirement;
 
 use super::capacity_method::{doubts, method};
 use super::capacity_table::amount;
@@ -106,7 +109,7 @@ fn load(args: &CapacityArgs) -> Result<ValidScenario, CliError> {
             "each seed is a search of many runs; use at most --seeds {SEEDS_MAX}"
         )));
     }
-    Ok(scenarios::__private::load(&args.scenario.scenario, &args.scenario.set)?)
+    Ok(scenarios::resolve::load(&args.scenario.scenario, &args.scenario.set)?)
 }
 
 fn plan<'a>(args: &'a CapacityArgs, loaded: &'a ValidScenario, stop: &'a AtomicBool) -> CapacityPlan<'a> {

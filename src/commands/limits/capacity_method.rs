@@ -1,8 +1,8 @@
 //! The sentences about the trials of `capacity`: how they differ from the scenario, and what they may have missed.
 
-use scenarios::__private::{Capacity, DayCapacity, TOKENS_LEFT};
-use sim_core::__private::{counted, duration};
 use sim_core::SimDuration;
+use sim_core::types::number::{counted, duration};
+use studies::capacity::{Capacity, DayCapacity, TOKENS_LEFT};
 
 use super::capacity_table::{busiest, rate, resource};
 

@@ -1,7 +1,7 @@
 //! The tables of `capacity`.
 
-use scenarios::__private::{Capacity, DayCapacity, Demand, LoadPoint};
-use sim_core::__private::{duration, milliseconds, percent_trimmed, short, trimmed};
+use sim_core::types::number::{duration, milliseconds, percent_trimmed, short, trimmed};
+use studies::capacity::{Capacity, DayCapacity, Demand, LoadPoint};
 
 use crate::terminal::table::Column::{Left, Right};
 use crate::terminal::table::Table;

@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use reports::__private::{CapacityBar, CapacityReport, LoadSample};
-use scenarios::__private::compare::with_range;
-use scenarios::__private::{Capacity, Caveat, CaveatTally, DayCapacity, LoadPoint, Stall};
-use sim_core::__private::{duration, short};
+use reports::data::capacity::{CapacityBar, CapacityReport, LoadSample};
+use scenarios::campaigns::caveat_tally::CaveatTally;
+use scenarios::runner::caveats::Caveat;
+use sim_core::types::number::{duration, short};
+use studies::capacity::{Capacity, DayCapacity, LoadPoint, Stall};
+use studies::compare::reservations::with_range;
 
 use super::capacity_method::{doubts, method};
 use super::capacity_table::{amount, busiest, curve, rate, resource, table};
@@ -226,7 +228,9 @@ pub(super) fn report(found: &Capacity) -> CapacityReport {
 mod tests {
     use std::sync::atomic::{AtomicBool, Ordering};
 
-    use scenarios::__private::{CapacityPlan, DayCapacity, ValidScenario, with_jobs};
+    use scenarios::format::validated::ValidScenario;
+    use scenarios::runner::parallel::with_jobs;
+    use studies::capacity::{CapacityPlan, DayCapacity};
 
     #[test]
     fn a_stopped_study_claims_nothing_about_the_other_failures() {

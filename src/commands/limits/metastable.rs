@@ -4,14 +4,16 @@
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use checks::__private::Proportion;
+use checks::stats::proportion::Proportion;
 use clap::{Args, ValueHint};
-use scenarios::__private::metastable::Search;
-use scenarios::__private::{
-    CaveatTally, Folder, Parameter, Region, Requirement, SearchOptions, Setup, StabilityMap, Threshold,
-    WORLDS,
-};
+use scenarios::campaigns::caveat_tally::CaveatTally;
+use scenarios::campaigns::folder::Folder;
+use scenarios::campaigns::log::WORLDS;
 use sim_core::Ratio;
+use studies::metastable::setup::{SearchOptions, Setup};
+use studies::metastable::{Region, Search, StabilityMap, Threshold};
+use studies::options::goal::Requirement;
+use studies::options::parameter::Parameter;
 
 use crate::cli::arguments::{ScenarioArgs, Seeds, seeds};
 use crate::cli::error::CliError;
@@ -76,7 +78,7 @@ pub fn metastable(args: &MetastableArgs) -> Result<ExitCode, CliError> {
     let range = args.seeds.from..args.seeds.until;
     let mut setup = Setup::new(&args.scenario.scenario, &args.scenario.set, wanted, range)?;
     if let Some(code) = determinism_guard::check_sample(
-        [&scenarios::__private::load(&setup.scenario, &setup.overrides)?],
+        [&scenarios::resolve::load(&setup.scenario, &setup.overrides)?],
         args.seeds.from,
     ) {
         return Ok(code);
@@ -92,7 +94,7 @@ pub fn metastable(args: &MetastableArgs) -> Result<ExitCode, CliError> {
     say!(
         "squall: {}: {} from {} to {}; a run has recovered if {}",
         setup.scenario,
-        scenarios::__private::field_paths::standard(&setup.duration_path),
+        scenarios::catalog::field_paths::standard(&setup.duration_path),
         setup.duration.text(setup.duration.low),
         setup.duration.text(setup.duration.high),
         setup.recovered.text

@@ -3,11 +3,12 @@
 use std::path::Path;
 use std::process::ExitCode;
 
-use scenarios::__private::{FileKind, Notation, file_argument, rewrite, visible};
-use scenarios::program;
+use scenarios::format::build_id::program;
+use scenarios::format::escape::{file_argument, visible};
 
 use super::{new_file, write_schema};
 use crate::cli::error::{CliError, file_error};
+use crate::conversion::{FileKind, Notation, rewrite};
 use crate::terminal::{self, phrases};
 
 pub fn from_compose(compose: &Path, path: &Path, notation: Notation) -> Result<ExitCode, CliError> {

@@ -12,11 +12,14 @@ use std::process::ExitCode;
 
 use clap::{Args, ValueEnum as _, ValueHint};
 use output::{Kind, Target};
-use scenarios::__private::{FileKind, Notation, convert, file_argument, library, load, source_text};
-use scenarios::program;
+use scenarios::format::build_id::program;
+use scenarios::format::escape::file_argument;
+use scenarios::format::library;
+use scenarios::resolve::load;
 
 use crate::cli::error::CliError;
 use crate::commands::show::Format;
+use crate::conversion::{FileKind, Notation, convert, source_text};
 use crate::terminal;
 use new_crate::new_crate;
 
@@ -44,11 +47,11 @@ pub struct NewArgs {
     /// Create a starter node for `squall test`
     #[cfg(feature = "programs")]
     #[arg(long, value_name = "LANGUAGE", value_parser = new_node::language(), conflicts_with_all = ["from", "is_crate"])]
-    node: Option<scenarios::programs::__private::Starter>,
+    node: Option<programs::starter::Starter>,
     /// Create the skeleton of a Raft server, for the course's lab
     #[cfg(feature = "programs")]
     #[arg(long, value_name = "LANGUAGE", value_parser = new_node::lab_language(), conflicts_with_all = ["from", "is_crate", "node"])]
-    lab: Option<scenarios::programs::__private::Starter>,
+    lab: Option<programs::starter::Starter>,
 }
 
 /// Runs `squall new`: copies a library scenario, or creates a crate. Never overwrites a user's file.

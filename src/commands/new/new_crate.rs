@@ -5,7 +5,7 @@
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use scenarios::__private::quoted;
+use scenarios::format::escape::quoted;
 
 use super::starters::Starter;
 use crate::cli::error::{CliError, cli_error};
@@ -86,7 +86,7 @@ fn manifest(name: &str, starter: &Starter) -> String {
     }
     let template = format!(
         include_str!("../../templates/manifest.toml"),
-        engine = sim_core::__private::PACKAGE,
+        engine = sim_core::PACKAGE,
         name = name,
         source = source(None),
         dependencies = dependencies

@@ -4,9 +4,9 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use clap::builder::TypedValueParser;
-use scenarios::__private::file_argument;
-use scenarios::program;
-use scenarios::programs::__private::{GOSSIP_GLOMERS, LAB_STARTERS, RAFT_LAB, STARTERS, Starter};
+use programs::starter::{GOSSIP_GLOMERS, LAB_STARTERS, RAFT_LAB, STARTERS, Starter};
+use scenarios::format::build_id::program;
+use scenarios::format::escape::file_argument;
 
 use super::new_crate::require_empty;
 use crate::cli::arguments::one_of;

@@ -3,11 +3,15 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use reports::__private::{CoursePages, EngineLocation, engine_script};
-use scenarios::__private::{Header, Term, library};
+use reports::pages::player::EngineLocation;
+use reports::pages::player::course::CoursePages;
+use reports::pages::player::source::engine_script;
+use scenarios::catalog::Term;
+use scenarios::format::header_comment::Header;
+use scenarios::format::library;
 use serde::Serialize;
 use serde_json::json;
-use sim_core::__private::NODES_MAX;
+use sim_core::observers::recording::NODES_MAX;
 
 use super::server::{Files, HOME};
 use crate::cli::error::{CliError, cli_error};
@@ -88,7 +92,7 @@ pub(super) fn files(engine: EngineLocation<'_>) -> Files {
     let is_playable = |name: &&str| library::nodes(name).is_none_or(|nodes| nodes <= NODES_MAX);
     let scenarios = library::names().into_iter().filter(is_playable).map(entry).collect();
     let content = json!(Content { texts, scenarios });
-    let build = scenarios::build();
+    let build = scenarios::format::build_id::build();
     files.extend(CoursePages { scenario: SCENARIO, pages: &pages, content: &content, engine, build }.files());
     files
 }
@@ -106,7 +110,7 @@ pub(super) fn write_site(dir: &Path) -> Result<PathBuf, CliError> {
     let mut files = files(EngineLocation::Script(ENGINE));
     let names = Vec::from_iter(files.keys().map(String::as_str).chain([ENGINE, MARKER]));
     output::folder::check_names(dir, &names, dir.join(MARKER).exists())?;
-    let Some(engine) = engine_script(scenarios::build()) else {
+    let Some(engine) = engine_script(scenarios::format::build_id::build()) else {
         return Err(cli_error(
             "--site requires the page's engine, which this build lacks. To include it, run `cargo xtask engine` in \
              Squall's sources and build again. `squall play` serves the course without it.",

@@ -14,8 +14,12 @@ use std::sync::{Arc, mpsc};
 use anyhow::Context as _;
 use clap::{Args, ValueHint};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-use reports::__private::{EngineLocation, PAGE, engine_script};
-use scenarios::__private::{Link, ValidScenario, recording};
+use reports::pages::atomic_write::PAGE;
+use reports::pages::player::EngineLocation;
+use reports::pages::player::source::engine_script;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::recording;
+use scenarios::teaching::Link;
 use sim_core::{SimDuration, Time};
 
 use crate::cli::arguments::ScenarioArgs;
@@ -77,7 +81,7 @@ pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
         && args.seed.is_none()
         && args.at.is_none()
         && args.from.is_none();
-    let loaded = scenarios::__private::load(&args.scenario.scenario, &args.scenario.set)?;
+    let loaded = scenarios::resolve::load(&args.scenario.scenario, &args.scenario.set)?;
     crate::cli::notes::short_names([&loaded]);
     loaded.notes.iter().for_each(|note| say!("squall: {note}"));
     let seed = args.seed.unwrap_or_else(|| loaded.seed());
@@ -88,7 +92,7 @@ pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
         let engine = args.engine_script.as_deref().map_or(EngineLocation::Embedded, EngineLocation::Script);
         let Some(page) = write_page(args, &loaded, seed, engine, &dir)? else { return Ok(ExitCode::from(2)) };
         if let Some(file) = &args.engine_script
-            && let Some(script) = engine_script(scenarios::build())
+            && let Some(script) = engine_script(scenarios::format::build_id::build())
         {
             let path = dir.join(file);
             let name = path.file_name().unwrap_or_default().to_string_lossy();

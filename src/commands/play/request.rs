@@ -3,21 +3,22 @@
 
 use std::sync::Arc;
 
-use reports::__private::{Player, PlayerData};
-use reports::Finding;
-use scenarios::__private::{
-    Outcome, Refusal, SeedSummary, World, for_player, library, recording, replay, run, story_for_player,
-};
-use scenarios::RunOptions;
-use scenarios::checks::__private::{Bar, judge_sketch};
-use scenarios::sim_core::Time;
+use bugs::explain::story_for_player;
+use checks::query::sketch::{Bar, judge_sketch};
+use reports::data::Finding;
+use reports::pages::player::{Player, PlayerData};
+use scenarios::explore::SeedSummary;
+use scenarios::format::library;
+use scenarios::runner::{Outcome, RunOptions, recording, replay, run};
+use scenarios::teaching::{Refusal, World, for_player};
 use serde::Deserialize;
 use serde_json::{Value, json};
+use sim_core::Time;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "snake_case")]
 enum Request {
-    /// Returns the engine's build ID (`scenarios::build`).
+    /// Returns the engine's build ID (`scenarios::format::build_id::build`).
     Build,
     /// Lists the names of the library scenarios.
     Library,
@@ -48,7 +49,7 @@ pub fn reply(request: &[u8]) -> Vec<u8> {
 
 fn answer(request: Request) -> Result<String, Refusal> {
     Ok(match request {
-        Request::Build => json!({ "build": scenarios::build() }).to_string(),
+        Request::Build => json!({ "build": scenarios::format::build_id::build() }).to_string(),
         Request::Library => json!({ "names": library::names() }).to_string(),
         Request::Show(name) => match library::text(&name) {
             Some(text) => json!({ "text": text }).to_string(),
@@ -94,7 +95,7 @@ fn play(world: &World, from: Option<Time>) -> Result<String, Refusal> {
         .collect();
     let metrics: Vec<(String, f64)> = metrics.into_iter().collect();
     let command = |verb| replay::command(verb, &loaded.name, &loaded.overrides, seed);
-    let run = reports::__private::Run {
+    let run = reports::data::Run {
         record: &record,
         findings: &findings,
         metrics: &metrics,
@@ -102,7 +103,7 @@ fn play(world: &World, from: Option<Time>) -> Result<String, Refusal> {
         about: &loaded.about(),
         as_expected: Some(as_expected),
         caveats: &caveats,
-        ..reports::__private::Run::of(&record)
+        ..reports::data::Run::of(&record)
     };
     let about = json!({
         "seed": seed.to_string(),

@@ -2,8 +2,11 @@
 
 use std::path::Path;
 
-use scenarios::__private::replay::command;
-use scenarios::__private::{Capsule, Outcome, Recheck, determinism};
+use bugs::regressions::Recheck;
+use bugs::regressions::confirm_pass;
+use scenarios::format::capsule::Capsule;
+use scenarios::runner::replay::command;
+use scenarios::runner::{Outcome, determinism};
 
 use crate::cli::determinism_guard;
 use crate::cli::error::CliError;
@@ -50,7 +53,7 @@ pub(super) fn judge(capsule: &Capsule, outcome: &Outcome, dir: Option<&Path>) ->
 /// Searches the runs near a capsule's for a failure, and saves the first.
 fn passes_nearby(capsule: &Capsule, outcome: &Outcome) -> Result<bool, CliError> {
     say!("squall: searching nearby seeds and times for a run that fails");
-    let state = capsule.confirm_pass(outcome);
+    let state = confirm_pass(&capsule, outcome);
     match state {
         Recheck::Moved(runs) if capsule.loaded.has_changed_programs => say!(
             "squall: it no longer fails, in this run and {runs} nearby; any edit can hide a race, so also test more seeds"

@@ -8,14 +8,17 @@ use std::io::Write;
 use std::path::Path;
 use std::process::ExitCode;
 
+use bugs::verify::{VerifyResult, repeat_across_builds};
 use clap::{Args, ValueHint};
-use scenarios::__private::limits::CHECK;
-use scenarios::__private::replay::{command, json};
-use scenarios::__private::{
-    CAPSULE, Capsule, Folder, Outcome, RUN_MANIFEST, ReplayOptions, TraceFormat, VerifyResult, chain, past,
-    repeat_across_builds, write_trace,
-};
-use scenarios::{Campaign, CheckResult};
+use scenarios::campaigns::Campaign;
+use scenarios::campaigns::folder::Folder;
+use scenarios::campaigns::manifest::RUN_MANIFEST;
+use scenarios::format::capsule::{CAPSULE, Capsule};
+use scenarios::format::limits::CHECK;
+use scenarios::runner::Outcome;
+use scenarios::runner::replay::{ReplayOptions, TraceFormat, chain, command, json, write_trace};
+use scenarios::runner::verdicts::CheckResult;
+use scenarios::traces::causal_history::past;
 use sim_core::{SimDuration, Time};
 
 use crate::cli::arguments::LimitArgs;
@@ -80,9 +83,7 @@ pub fn replay(args: &ReplayArgs) -> Result<ExitCode, CliError> {
     let is_run = stored.is_some();
     let capsule = match (stored, dir, args.seed) {
         (Some(stored), ..) => stored,
-        (None, Some(dir), Some(seed)) => {
-            scenarios::__private::capsule(&Folder::to_read(dir), seed, &args.set)?
-        }
+        (None, Some(dir), Some(seed)) => bugs::verify::capsule(&Folder::to_read(dir), seed, &args.set)?,
         (None, Some(dir), None) => {
             return Err(cli_error(format!(
                 "{}: this directory contains many runs; choose one with --seed N",
@@ -103,7 +104,7 @@ pub fn replay(args: &ReplayArgs) -> Result<ExitCode, CliError> {
         return Ok(ExitCode::SUCCESS);
     }
     if let Some(at) = &args.at {
-        let seen = scenarios::__private::inspect(&capsule.loaded, seed, parse_time(at)?);
+        let seen = bugs::explain::inspect::inspect(&capsule.loaded, seed, parse_time(at)?);
         if args.json {
             crate::terminal::print_json(&seen.json())?;
         } else {
@@ -178,7 +179,7 @@ fn matches_stored(capsule: &Capsule, outcome: &Outcome, dir: Option<&Path>) -> R
         say!("squall: this run matches the stored one, fingerprint {got}");
         return Ok(true);
     }
-    if !scenarios::__private::determinism::is_repeatable(&capsule.loaded.scenario) {
+    if !scenarios::runner::determinism::is_repeatable(&capsule.loaded.scenario) {
         say!("squall: this run differs from the stored one, because no run repeats on the wall clock");
         return Ok(false);
     }
@@ -277,13 +278,13 @@ pub fn load_run(scenario: &str, set: &[String]) -> Result<Capsule, CliError> {
 
 /// Loads a capsule file, or wraps a scenario in a capsule.
 fn open(scenario: &str, set: &[String]) -> Result<Capsule, CliError> {
-    if let Ok(text) = scenarios::__private::input::read(scenario)
+    if let Ok(text) = scenarios::format::input::read(scenario)
         && Capsule::is_capsule(&text)
         && set.is_empty()
     {
         return Ok(Capsule::parse(&text, scenario)?);
     }
-    let loaded = scenarios::__private::load(scenario, set)?;
+    let loaded = scenarios::resolve::load(scenario, set)?;
     crate::cli::notes::short_names([&loaded]);
     Ok(Capsule { seed: loaded.seed(), loaded, fingerprint: None, check: None, build: None })
 }

@@ -3,9 +3,12 @@
 use std::fmt::Write as _;
 
 use anyhow::Context as _;
-use reports::__private::PAGE;
-use scenarios::__private::{Judgement, Link, Outcome, Referee, ValidScenario, library, run, shortened};
-use scenarios::RunOptions;
+use reports::pages::atomic_write::PAGE;
+use scenarios::format::escape::shortened;
+use scenarios::format::library;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{Outcome, RunOptions, run};
+use scenarios::teaching::{Judgement, Link, Referee};
 use serde_json::{Value, json};
 
 use crate::cli::error::{CliError, cli_error};
@@ -57,7 +60,7 @@ pub fn load(args: &RunArgs) -> Result<(ValidScenario, Option<Attempt>), CliError
         let origin = Origin::Solution(format!("{PAGE}{}", link.fragment()));
         return Ok((loaded, Some(Attempt { referee: referee.for_link(&link)?, origin })));
     }
-    let loaded = scenarios::__private::load(name, set)?;
+    let loaded = scenarios::resolve::load(name, set)?;
     let link = Link::of_argument(name);
     let known =
         link.as_ref().and_then(Link::library_name).and_then(|name| Some((name, library::text(name)?)));
@@ -77,7 +80,7 @@ pub fn load(args: &RunArgs) -> Result<(ValidScenario, Option<Attempt>), CliError
 
 /// Loads the puzzle of a library scenario or a file.
 pub fn required_referee(scenario: &str) -> Result<Referee, CliError> {
-    let file = scenarios::__private::load(scenario, &[])?;
+    let file = scenarios::resolve::load(scenario, &[])?;
     Referee::of(&file.name, &file.text)?.ok_or_else(|| cli_error(format!("{} has no `puzzle`", file.name)))
 }
 

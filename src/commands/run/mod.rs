@@ -11,12 +11,13 @@ use std::time::{Duration, Instant};
 
 use clap::{Args, ValueHint};
 use output::{Kind, Target};
-use reports::__private::PAGE;
-use scenarios::__private::objectives::Objective;
-use scenarios::__private::{
-    Folder, Outcome, PartialRun, ReplayOptions, TraceFormat, ValidScenario, determinism, file_argument,
-    objectives, run_for_summary, write_trace,
-};
+use reports::pages::atomic_write::PAGE;
+use scenarios::campaigns::folder::Folder;
+use scenarios::format::escape::file_argument;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::objectives::{Objective, objectives};
+use scenarios::runner::replay::{ReplayOptions, TraceFormat, write_trace};
+use scenarios::runner::{Outcome, PartialRun, determinism, run_for_summary};
 use sim_core::SimDuration;
 
 use crate::cli::arguments::ScenarioArgs;
@@ -165,7 +166,7 @@ fn simulate(
 fn keep_capsule(loaded: &ValidScenario, outcome: &Outcome, dir: &Path) -> Result<Waiting, CliError> {
     let capsule = out_dir::write_capsule(loaded, outcome, dir)?;
     let [capsule, dir] = [&capsule, dir].map(|path| file_argument(&path.to_string_lossy()));
-    let command = format!("{} run {capsule} --out {dir}", scenarios::program());
+    let command = format!("{} run {capsule} --out {dir}", scenarios::format::build_id::program());
     Ok(signals::waiting_with(format!("stopping now; this writes the remaining files: {command}")))
 }
 

@@ -4,9 +4,9 @@ use std::process::ExitCode;
 
 use clap::Args;
 use clap::builder::PossibleValuesParser;
-use scenarios::__private::FileKind;
 
 use crate::cli::error::CliError;
+use crate::conversion::FileKind;
 use crate::terminal;
 
 /// Options of `schema`.

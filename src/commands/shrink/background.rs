@@ -6,11 +6,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
-use scenarios::__private::{
-    STEPS, Scenario, ShrinkProgress, Shrunk, SmallestSoFar, ValidScenario, shrink_into, with_jobs,
-};
-use sim_core::__private::counted;
+use bugs::shrink::{STEPS, ShrinkProgress, Shrunk, SmallestSoFar, shrink_into};
+use scenarios::format::schema::Scenario;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::parallel::with_jobs;
 use sim_core::Load;
+use sim_core::types::number::counted;
 
 use super::ShrinkArgs;
 use crate::cli::error::{CliError, cli_error};

@@ -6,13 +6,16 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
+use bugs::regressions::failing_nearby;
+use bugs::shrink::{LATENCIES, Shrunk, Size};
 use checks::verdict::Verdict;
 use clap::{Args, ValueHint};
 use output::{Kind, Target};
-use scenarios::__private::{Capsule, LATENCIES, Shrunk, Size, file_argument, visible};
-use scenarios::program;
-use sim_core::__private::{counted, number};
+use scenarios::format::build_id::program;
+use scenarios::format::capsule::Capsule;
+use scenarios::format::escape::{file_argument, visible};
 use sim_core::SimDuration;
+use sim_core::types::number::{counted, number};
 
 use crate::cli::arguments::ScenarioArgs;
 use crate::cli::determinism_guard;
@@ -56,7 +59,7 @@ pub struct ShrinkArgs {
 /// Runs `squall shrink`.
 pub fn run(args: &ShrinkArgs) -> Result<ExitCode, CliError> {
     let started = now();
-    let loaded = scenarios::__private::load(&args.scenario.scenario, &args.scenario.set)?;
+    let loaded = scenarios::resolve::load(&args.scenario.scenario, &args.scenario.set)?;
     if args.test && loaded.scenario.model.external().is_some() {
         return Err(cli_error(
             "--test is for models in Rust; save the run with -o FILE, and replay that in your tests",
@@ -137,7 +140,7 @@ fn document(shrunk: &Shrunk, text: &str) -> serde_json::Value {
 
 /// Says whether the regression test of a capsule is likely to find its bug again after a change of timing.
 fn describe_reach(capsule: &Capsule) -> String {
-    let (failing, runs) = capsule.failing_nearby();
+    let (failing, runs) = failing_nearby(&capsule);
     let advice = if failing == 0 { "; a change of timing is likely to make it stale" } else { "" };
     format!(
         "if its fingerprint moves, the test tries {} nearby, of which {failing} fail now{advice}",

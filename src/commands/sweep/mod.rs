@@ -8,16 +8,18 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::atomic::AtomicBool;
 
-use checks::__private::FailureRate;
+use checks::metric::failure_rate::FailureRate;
 use clap::builder::ArgPredicate;
 use clap::{Args, ValueHint};
-use scenarios::__private::goal::Objective;
-use scenarios::__private::sweep::{Plan, ThresholdSearch};
-use scenarios::__private::{
-    Folder, Manifest, Parameter, Requirement, RunTable, SeedShard, Spec, Sweep, WORLDS,
-};
-use scenarios::Campaign;
+use scenarios::campaigns::folder::Folder;
+use scenarios::campaigns::log::WORLDS;
+use scenarios::campaigns::seeds::SeedShard;
+use scenarios::campaigns::{Campaign, RunTable};
 use sim_core::Ratio;
+use studies::options::goal::{Objective, Requirement};
+use studies::options::parameter::Parameter;
+use studies::sweep::threshold::ThresholdSearch;
+use studies::sweep::{Plan, Spec, Sweep};
 
 use crate::cli::arguments::{Detail, ScenarioArgs, Seeds, seeds};
 use crate::cli::error::{CliError, cli_error};
@@ -25,6 +27,7 @@ use crate::cli::signals::{self, on_ctrl_c, quietly};
 use crate::cli::{campaign, determinism_guard};
 use crate::out_dir::folder::{self, Contents};
 use crate::out_dir::{charts, tables};
+use crate::shards::Manifest;
 use crate::study::answer::Answer;
 use crate::study::metric_names;
 use crate::terminal;

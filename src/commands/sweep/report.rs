@@ -1,9 +1,14 @@
 //! The findings of a sweep, which its text, its JSON document and its page share.
 
-use reports::__private::{Curves, MetricUnit, Spacing, Table};
-use scenarios::__private::sweep::Plan;
-use scenarios::__private::{CaveatTally, RunTable, Spec, Sweep, Values, varied};
+use reports::data::curve::{Curves, Spacing};
+use reports::data::estimate::MetricUnit;
+use reports::pages::table::Table;
+use scenarios::campaigns::RunTable;
+use scenarios::campaigns::caveat_tally::CaveatTally;
 use serde_json::Value;
+use studies::options::parameter::Values;
+use studies::sweep::{Plan, Spec, Sweep};
+use studies::varied::caveats;
 
 use super::thresholds::Thresholds;
 use crate::cli::campaign;
@@ -31,7 +36,7 @@ impl<'a> Report<'a> {
         thresholds: Option<Thresholds<'a>>,
     ) -> Report<'a> {
         let metrics = plan.listed_metrics(runs);
-        let caveats = varied::of_study(&plan.candidates, &metrics, runs);
+        let caveats = caveats::of_study(&plan.candidates, &metrics, runs);
         let mut curves = Curves::default();
         if let Some(mut layout) = Layout::of(&plan.candidates) {
             let on_axis = plan.parameters.iter().find(|parameter| parameter.path == layout.path);

@@ -1,8 +1,8 @@
 //! Formats a sweep for the terminal.
 
-use reports::__private::Spacing;
-use scenarios::__private::quoted;
-use sim_core::__private::percent_fixed;
+use reports::data::curve::Spacing;
+use scenarios::format::escape::quoted;
+use sim_core::types::number::percent_fixed;
 
 use super::report::Report;
 use crate::terminal::plot::plot;

@@ -1,10 +1,12 @@
 //! The result of `sweep --threshold`, as sentences and as JSON.
 
-use checks::__private::FailureRate;
-use scenarios::__private::replay::command;
-use scenarios::__private::sweep::{Onset, Plan};
-use scenarios::__private::{Failures, RunTable};
+use checks::metric::failure_rate::FailureRate;
+use scenarios::campaigns::RunTable;
+use scenarios::campaigns::failures::Failures;
+use scenarios::runner::replay::command;
 use serde_json::{Value, json};
+use studies::sweep::Plan;
+use studies::sweep::threshold::Onset;
 
 use crate::study::failed_checks::labelled;
 

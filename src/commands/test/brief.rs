@@ -5,12 +5,15 @@ use std::sync::Mutex;
 use std::sync::atomic::Ordering;
 
 use checks::verdict::Verdict;
-use scenarios::__private::replay::command;
-use scenarios::__private::{Caveat, Outcome, ValidScenario, attempt, determinism, par_find_first, with_jobs};
-use scenarios::CheckResult;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::caveats::Caveat;
+use scenarios::runner::parallel::{par_find_first, with_jobs};
+use scenarios::runner::replay::command;
+use scenarios::runner::verdicts::CheckResult;
+use scenarios::runner::{Outcome, attempt, determinism};
 use serde::Serialize;
-use sim_core::__private::counted;
 use sim_core::Time;
+use sim_core::types::number::counted;
 
 use super::logs::Logs;
 use super::trial::{Judged, Report, Wishes, cause};

@@ -6,9 +6,12 @@ use std::io::{BufWriter, Write as _};
 use std::path::Path;
 
 use checks::verdict::Verdict;
-use scenarios::__private::{Outcome, ValidScenario, replay, visible};
-use scenarios::programs::__private::{Sign, expects_refusals, node_of};
-use scenarios::programs::shortened;
+use programs::checks::{expects_refusals, node_of};
+use programs::diagnosis::shortened;
+use programs::signs::Sign;
+use scenarios::format::escape::visible;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{Outcome, replay};
 use serde::Serialize;
 use sim_core::{SimDuration, Time};
 

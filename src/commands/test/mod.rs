@@ -16,8 +16,8 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Args, ValueHint};
-use scenarios::__private::replay::command;
-use scenarios::programs::__private::Consent;
+use programs::consent::Consent;
+use scenarios::runner::replay::command;
 
 use crate::cli::error::{CliError, cli_error};
 use crate::terminal;

@@ -1,6 +1,6 @@
 //! The faults behind the names of `--nemesis`.
 
-use sim_core::__private::{Fault, PlannedFault, Trigger};
+use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::{Crash, Distribution, PartitionShape, Ratio, SimDuration, Target};
 
 use super::options::Nemesis;

@@ -3,7 +3,8 @@
 use std::path::PathBuf;
 
 use clap::{Args, Parser, ValueEnum, ValueHint, value_parser};
-use scenarios::programs::{BroadcastTopology, MaelstromWorkload};
+use programs::topology::BroadcastTopology;
+use programs::workload::MaelstromWorkload;
 use sim_core::{Ratio, SimDuration};
 
 use crate::cli::arguments::{self, LimitArgs, Seeds, one_of};

@@ -1,15 +1,19 @@
 //! Builds the scenario that a test's options describe, after Maelstrom's `core.clj`.
 
-use checks::__private::Check;
-use models::Model as _;
-use scenarios::__private::{CheckSpec, ClusterSpec, CustomCheck, Scenario};
-use scenarios::programs::__private::Consent;
-use scenarios::programs::{
-    Answered, Echoes, FinalSum, Isolation, KafkaLogs, MaelstromWorkload, MajorityDecides, Program, RECOVERY,
-    SETUP_TIMEOUT, SetFull, UniqueIds,
+use checks::properties::custom::Check;
+use models::interface::Model as _;
+use programs::checks::{
+    Answered, Echoes, FinalSum, Isolation, KafkaLogs, MajorityDecides, RECOVERY, SetFull, UniqueIds,
 };
-use sim_core::__private::clients::RetryConfig;
-use sim_core::__private::{ClientConfig, Fault, OperationKind, PlannedFault, Trigger};
+use programs::config::Program;
+use programs::consent::Consent;
+use programs::host::SETUP_TIMEOUT;
+use programs::workload::MaelstromWorkload;
+use scenarios::format::schema::{CheckSpec, ClusterSpec, CustomCheck, Scenario};
+use sim_core::clients::ClientConfig;
+use sim_core::clients::retry::RetryConfig;
+use sim_core::clients::workload::OperationKind;
+use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::{Distribution, Load, Routing, SimDuration, WorkloadConfig};
 
 use super::nemesis;

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use scenarios::programs::__private::is_program;
+use supervisor::is_program;
 
 /// Returns the executable file whose path has the first of `names` that any has. It may be in a folder of its own. A file
 /// of just that name wins. A file that has one of `others`, the best names of all tests, is kept for its own test.

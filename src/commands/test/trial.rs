@@ -4,18 +4,24 @@ use std::env;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
+use bugs::explain::Budget;
+use bugs::hunt::judges;
 use checks::verdict::Verdict;
 use clap::ValueEnum as _;
-use models::__private::external;
+use models::interface::external;
 use output::{Kind, Target};
-use reports::__private::PAGE;
-use scenarios::__private::replay::command;
-use scenarios::__private::{
-    Budget, Capsule, Folder, Nondeterminism, Outcome, RUNS, Scenario, SeedShard, ValidScenario, convert,
-    determinism, judges, run_with_pulse,
-};
-use scenarios::programs::__private::slow_start;
-use scenarios::{CheckResult, RunOptions, Seeds};
+use programs::checks::slow_start;
+use reports::pages::atomic_write::PAGE;
+use scenarios::campaigns::folder::Folder;
+use scenarios::campaigns::log::RUNS;
+use scenarios::campaigns::seeds::{SeedShard, Seeds};
+use scenarios::format::capsule::Capsule;
+use scenarios::format::schema::Scenario;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::determinism::{self, Nondeterminism};
+use scenarios::runner::replay::command;
+use scenarios::runner::verdicts::CheckResult;
+use scenarios::runner::{Outcome, RunOptions, run_with_pulse};
 use serde_json::{Value, json};
 use sim_core::{Peer, SimDuration};
 
@@ -28,6 +34,7 @@ use crate::cli::signals::on_ctrl_c;
 use crate::cli::{arguments, campaign};
 use crate::commands::explore;
 use crate::commands::show::Format;
+use crate::conversion::convert;
 use crate::findings::findings;
 use crate::out_dir;
 use crate::out_dir::folder::{self, Contents};
@@ -270,7 +277,7 @@ fn run_seeds(
     let mut campaign = campaign::open(None, RUNS, (wishes.jobs, &meter, stop), |_| true)?;
     let seeds = Seeds::of(SeedShard::WHOLE, from, from..until);
     let mut explored =
-        meter.follow(|| scenarios::__private::explore_with_caveats(loaded, &seeds, &mut campaign));
+        meter.follow(|| scenarios::explore::explore_with_caveats(loaded, &seeds, &mut campaign));
     explored.look_behind(loaded, wishes.jobs, stop);
     let result = &explored.found;
     let found = findings(loaded, result);

@@ -6,28 +6,35 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use checks::verdict::Witness;
-use reports::__private::{Player, Run, ViolationContext, write_reports};
-pub use reports::__private::{is_picture, is_study_chart};
+use reports::data::Run;
+use reports::data::violation_context::ViolationContext;
+use reports::pages::player::Player;
+pub use reports::pages::write_reports::is_picture;
+pub use reports::pages::write_studies::is_study_chart;
+use reports::pages::{write_reports, write_studies};
 
 pub use self::studies::{write_comparison, write_exploration, write_metastable, write_sweep};
 use crate::cli::error::CliError;
 
 /// Writes the chart and the report of a validation.
 #[cfg(feature = "services")]
-pub fn write_validation(report: &reports::__private::ValidationReport, dir: &Path) -> Result<(), CliError> {
-    Ok(write_reports::write_validation(report, dir).map(drop).context("cannot write the report")?)
+pub fn write_validation(
+    report: &reports::data::validation::ValidationReport,
+    dir: &Path,
+) -> Result<(), CliError> {
+    Ok(write_studies::write_validation(report, dir).map(drop).context("cannot write the report")?)
 }
 
 /// Writes the chart and the report of a study of capacity.
-pub fn write_capacity(report: &reports::__private::CapacityReport, dir: &Path) -> Result<(), CliError> {
-    Ok(write_reports::write_capacity(report, dir).map(drop).context("cannot write the report")?)
+pub fn write_capacity(report: &reports::data::capacity::CapacityReport, dir: &Path) -> Result<(), CliError> {
+    Ok(write_studies::write_capacity(report, dir).map(drop).context("cannot write the report")?)
 }
 
 /// Writes a run's charts and report. Returns the paths, `report.html` first.
 pub fn write_run(run: &Run<'_>, player: Option<&Player<'_>>, dir: &Path) -> Result<Vec<PathBuf>, CliError> {
     let written = match player {
         Some(player) => write_reports::write_player(run, player, dir),
-        None => reports::__private::write_run(run, dir),
+        None => reports::pages::write_reports::write_run(run, dir),
     };
     Ok(written.context("cannot write the pictures")?)
 }

@@ -3,16 +3,23 @@
 use std::path::Path;
 
 use anyhow::Context;
-use reports::__private::{
-    ComparedMetric, ComparedPolicy, Course, Courses, Doubts, TriggerThreshold, write_reports,
-};
-use reports::{Distributions, Failure, MetricOverSeeds};
-use scenarios::__private::compare::{Judged, Regression};
-use scenarios::__private::{
-    Candidate, CaveatTally, Comparison, Explored, MetricComparison, Region, RunKey, Setup, StabilityMap,
-    Threshold, ValidScenario, Values, file_argument, quoted,
-};
-use scenarios::{RunOptions, program};
+use reports::data::comparison::{ComparedMetric, ComparedPolicy};
+use reports::data::courses::{Course, Courses};
+use reports::data::stability::TriggerThreshold;
+use reports::data::{Distributions, Doubts, Failure, MetricOverSeeds};
+use reports::pages::write_studies;
+use scenarios::campaigns::caveat_tally::CaveatTally;
+use scenarios::campaigns::{Candidate, RunKey};
+use scenarios::explore::Explored;
+use scenarios::format::build_id::program;
+use scenarios::format::escape::{file_argument, quoted};
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::RunOptions;
+use studies::compare::review::{Judged, Regression};
+use studies::compare::{Comparison, MetricComparison};
+use studies::metastable::setup::Setup;
+use studies::metastable::{Region, StabilityMap, Threshold};
+use studies::options::parameter::Values;
 
 use crate::cli::error::CliError;
 use crate::commands::compare::findings::Findings;
@@ -64,7 +71,7 @@ pub fn write_exploration(loaded: &ValidScenario, explored: &Explored, dir: &Path
             as u64,
         sentences: paragraphs(&explored.caveats).chain(limit).collect(),
     };
-    write_reports::write_exploration_with(&distributions, &doubts, dir)
+    write_studies::write_exploration_with(&distributions, &doubts, dir)
         .context("cannot write the pictures")?;
     Ok(())
 }
@@ -98,7 +105,7 @@ pub fn write_comparison(findings: &Findings<'_>, dir: &Path, slides: bool) -> Re
     let first = phases.as_ref().map(phase_table::metric_names).unwrap_or_else(|| findings.metrics.clone());
     let mut metrics: Vec<ComparedMetric> = found.metrics.iter().map(metric).collect();
     metrics.sort_by_key(|metric| first.iter().position(|name| *name == metric.name).unwrap_or(first.len()));
-    let input = reports::__private::Comparison {
+    let input = reports::data::comparison::Comparison {
         title: found.title.clone(),
         labels: found.labels.clone(),
         baseline: found.baseline,
@@ -109,10 +116,10 @@ pub fn write_comparison(findings: &Findings<'_>, dir: &Path, slides: bool) -> Re
         replay: found.command.clone(),
         phases,
     };
-    write_reports::write_comparison_with(&input, &findings.curves, &courses(review), dir)
+    write_studies::write_comparison_with(&input, &findings.curves, &courses(review), dir)
         .context("cannot write the pictures")?;
     if slides {
-        let written = write_reports::write_comparison_slides(&input, &dir.join(crate::out_dir::SLIDES))
+        let written = write_studies::write_comparison_slides(&input, &dir.join(crate::out_dir::SLIDES))
             .context("cannot write the slides")?;
         if written == 0 {
             say!(
@@ -141,10 +148,7 @@ fn courses(review: &Review) -> Vec<Courses> {
             let run = day.runs.get(RunKey { seed, candidate: index })?;
             let has_operations = run.value("operations").is_some_and(|count| count > 0.0);
             (has_operations && loaded.scenario.model.external().is_none()).then_some(())?;
-            Course::of(
-                label,
-                &scenarios::__private::run(loaded, seed, &RunOptions { unchecked: true }).record,
-            )
+            Course::of(label, &scenarios::runner::run(loaded, seed, &RunOptions { unchecked: true }).record)
         };
         let title = format!("{}, seed {seed}", day.name());
         Some(Courses { title, runs: first.map(course).collect::<Option<_>>()? })
@@ -174,7 +178,7 @@ fn origin(found: &Comparison) -> String {
 /// Writes a sweep's charts and report to `dir`.
 pub fn write_sweep(report: &sweep::Report<'_>, dir: &Path) -> Result<(), CliError> {
     let sweep::Report { plan, result: found, metrics, caveats, .. } = report;
-    let point = |item: &scenarios::__private::PointResult| reports::__private::Point {
+    let point = |item: &studies::sweep::analyze::PointResult| reports::data::sweep::Point {
         label: item.label.clone(),
         values: item.values.clone(),
         coordinates: item.coordinates.clone(),
@@ -186,12 +190,12 @@ pub fn write_sweep(report: &sweep::Report<'_>, dir: &Path) -> Result<(), CliErro
         worlds: item.worlds,
     };
     let index_of = |name: &String| metrics.iter().position(|item| item == name).unwrap_or(0);
-    let input = reports::__private::Sweep {
+    let input = reports::data::sweep::Sweep {
         title: plan.scenario.clone(),
         parameters: plan
             .parameters
             .iter()
-            .map(|parameter| reports::__private::Parameter {
+            .map(|parameter| reports::data::sweep::Parameter {
                 path: parameter.path.clone(),
                 log: matches!(&parameter.values, Values::Range(range) if range.log),
             })
@@ -207,7 +211,7 @@ pub fn write_sweep(report: &sweep::Report<'_>, dir: &Path) -> Result<(), CliErro
         sensitivity: found
             .sensitivity
             .iter()
-            .map(|(metric, item)| reports::__private::Sensitivity {
+            .map(|(metric, item)| reports::data::sweep::Sensitivity {
                 metric: metric.clone(),
                 r_squared: item.r_squared,
                 parameters: item.coefficients.iter().copied().zip(item.first_order.iter().copied()).collect(),
@@ -216,7 +220,7 @@ pub fn write_sweep(report: &sweep::Report<'_>, dir: &Path) -> Result<(), CliErro
         conclusions: beside_answer(&report.conclusions(), caveats),
         metrics: metrics.to_vec(),
     };
-    write_reports::write_sweep_with(&input, &report.curves, report.table(&report.order()), dir)
+    write_studies::write_sweep_with(&input, &report.curves, report.table(&report.order()), dir)
         .context("cannot write the pictures")?;
     Ok(())
 }
@@ -239,7 +243,7 @@ pub fn write_metastable(
             TriggerThreshold::Between { recovers: recovers_ns, stuck: stuck_ns }
         }
     };
-    let load = |(load, region): &(Option<(f64, String)>, Region)| reports::__private::LoadPoint {
+    let load = |(load, region): &(Option<(f64, String)>, Region)| reports::data::stability::LoadPoint {
         label: name(load),
         region: region_name(*region).to_string(),
         sizes: found
@@ -257,12 +261,9 @@ pub fn write_metastable(
         .size
         .as_ref()
         .map_or(String::new(), |(path, _)| format!(", size {path} (left to right in each column)"));
-    let input = reports::__private::Stability {
+    let input = reports::data::stability::Stability {
         title: setup.scenario.clone(),
-        trigger: format!(
-            "trigger {}{size}",
-            scenarios::__private::field_paths::standard(&setup.duration_path)
-        ),
+        trigger: format!("trigger {}{size}", scenarios::catalog::field_paths::standard(&setup.duration_path)),
         recovered: setup.recovered.text.clone(),
         load: setup.load.as_ref().map_or("load unchanged".to_string(), |(path, _)| path.clone()),
         shortest_ns: setup.duration.low,
@@ -271,6 +272,6 @@ pub fn write_metastable(
         loads: found.regions.iter().map(load).collect(),
         conclusions: beside_answer(&found.conclusions, caveats),
     };
-    write_reports::write_stability(&input, dir).context("cannot write the pictures")?;
+    write_studies::write_stability(&input, dir).context("cannot write the pictures")?;
     Ok(())
 }

@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use scenarios::__private::ListedRun;
+use bugs::hunt::ListedRun;
 
 use super::runs::{VERDICT_COLUMNS, list_cell, text_cell};
 

@@ -9,9 +9,15 @@ mod settings;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use scenarios::__private::{Candidate, Hunt, Probe, RunTable, Study, ValidScenario, export, varied};
-use scenarios::Exploration;
-use sim_core::__private::Record;
+use bugs::hunt::Hunt;
+use scenarios::campaigns::{Candidate, RunTable};
+use scenarios::explore::Exploration;
+use scenarios::exports;
+use scenarios::format::validated::ValidScenario;
+use sim_core::records::Record;
+use studies::advise::Study;
+use studies::metastable::Probe;
+use studies::varied;
 
 use super::deferred_errors;
 use runs::Candidates;
@@ -22,7 +28,7 @@ pub(super) const TIMESERIES: &str = "timeseries.csv";
 /// Writes the curves of a run. Returns the file's path if that succeeded.
 pub fn write_timeseries(dir: &Path, record: &Record) -> Option<PathBuf> {
     deferred_errors::defer(output::folder::write_with(dir, TIMESERIES, |out| {
-        export::write_timeseries(record, out)
+        exports::write_timeseries(record, out)
     }))
 }
 

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 use std::io::{self, Write};
 
-use checks::__private::cell;
+use checks::tables::cell;
 use indexmap::IndexSet;
-use scenarios::__private::varied::Setting;
-use scenarios::__private::{
-    ColumnNames, MARK_PREFIX, PANIC, RunKey, RunSummary, RunTable, SeedRun, snake_case,
-};
+use scenarios::campaigns::{MARK_PREFIX, RunKey, RunSummary, RunTable};
+use scenarios::explore::{PANIC, SeedRun};
+use scenarios::exports::{ColumnNames, snake_case};
+use studies::varied::Setting;
 
 use super::settings;
 

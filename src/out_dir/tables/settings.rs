@@ -1,6 +1,6 @@
 //! The columns of `runs.csv` for the settings in which candidates differ. Quantities become numbers in one unit.
 
-use scenarios::__private::varied::{Quantity, Setting};
+use studies::varied::{Quantity, Setting};
 
 use super::runs::text_cell;
 

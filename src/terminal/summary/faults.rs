@@ -1,8 +1,10 @@
 //! The list of injected faults in a run's summary.
 
 use indexmap::IndexMap;
-use scenarios::__private::Outcome;
-use sim_core::__private::{Injection, WITHOUT_TARGET, moment};
+use scenarios::runner::Outcome;
+use sim_core::faults::WITHOUT_TARGET;
+use sim_core::records::Injection;
+use sim_core::types::number::moment;
 
 use crate::terminal::table;
 

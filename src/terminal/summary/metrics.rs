@@ -1,10 +1,12 @@
 //! The metrics in a run's summary: which of them to show, and whether latencies are steady.
 
-use checks::__private::metric::{Kind, kind};
-use checks::__private::{SteadyState, is_per_client, resolution, steady_state};
-use checks::MetricDescriptor;
-use scenarios::__private::{CheckSpec, Outcome, ValidScenario};
-use sim_core::__private::{moment, number};
+use checks::metric::declaration::Kind;
+use checks::metric::{MetricDescriptor, is_per_client, kind, resolution};
+use checks::stats::warm_up::{SteadyState, steady_state};
+use scenarios::format::schema::CheckSpec;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::Outcome;
+use sim_core::types::number::{moment, number};
 
 use crate::terminal::{phrases, services, table};
 

@@ -6,13 +6,15 @@ pub(crate) mod metrics;
 
 use std::fmt::Write as _;
 
-use checks::__private::findings::actions;
+use checks::findings::actions;
 use checks::verdict::{Verdict, Witness};
-use reports::__private::{Run, story};
-use reports::Finding;
-use scenarios::__private::{Header, Outcome, ValidScenario};
-use scenarios::CheckResult;
-use sim_core::__private::{moment, number};
+use reports::data::summary::story;
+use reports::data::{Finding, Run};
+use scenarios::format::header_comment::Header;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::Outcome;
+use scenarios::runner::verdicts::CheckResult;
+use sim_core::types::number::{moment, number};
 
 use crate::terminal::colour::{self, verdict_word};
 use crate::terminal::screen::Screen;
@@ -114,7 +116,7 @@ fn marks(loaded: &ValidScenario, outcome: &Outcome) -> String {
     let (model, all) = (&loaded.scenario.model, &outcome.record.marks);
     let plain = all.iter().filter(|(name, _)| model.property(name).is_none());
     let marks: Vec<String> = plain.map(|(name, count)| format!("{name} {count}")).collect();
-    let mut properties = scenarios::__private::PropertyTally::default();
+    let mut properties = scenarios::campaigns::property_tally::PropertyTally::default();
     properties.add(model, all.keys());
     let line =
         if marks.is_empty() { String::new() } else { format!("\nmarks        {}\n", marks.join(", ")) };

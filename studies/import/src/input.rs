@@ -4,7 +4,7 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use serde::Serialize;
-use sim_core::__private::counted;
+use sim_core::types::number::counted;
 
 use crate::document;
 use crate::error::ImportError;

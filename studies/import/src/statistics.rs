@@ -1,6 +1,6 @@
 //! Means and quantiles of samples.
 
-use checks::__private::summary::percentile;
+use checks::stats::summary::percentile;
 
 /// Running mean and variance.
 #[derive(Clone, Copy, Debug, Default)]

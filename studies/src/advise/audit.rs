@@ -184,8 +184,7 @@ impl Registers<'_> {
 
 #[cfg(test)]
 mod tests {
-    use checks::__private::linearizability::{Model, check};
-    use checks::Options;
+    use checks::consistency::linearizability::{Model, Options, check};
     use sim_core::{
         Answer, Call, Entry, History, Key, Operation, Outcome, Reason, Rng, SimDuration, Time, Value,
     };

@@ -5,8 +5,13 @@
 
 use std::sync::Arc;
 
+use scenarios::format::error::ScenarioError;
+use scenarios::format::schema::{Prices, Scenario};
+use scenarios::format::validated::ValidScenario;
+use scenarios::syntax::Document;
 use serde::Deserialize;
-use sim_core::__private::{Shape, TriggerCondition};
+use sim_core::faults::TriggerCondition;
+use sim_core::types::describe::Shape;
 use sim_core::{ClockConfig, Describe as _, DiskConfig, Distribution, ProcessorConfig, SimDuration};
 
 use super::failures;
@@ -14,10 +19,6 @@ use super::failures::FailurePlan;
 use super::requirements_file::{COUNT_MAX, Consistency, Requirements};
 use super::sites::Sites;
 use super::traffic::{LoadTest, Traffic, timeout};
-use crate::format::error::ScenarioError;
-use crate::format::schema::{Prices, Scenario};
-use crate::format::validated::ValidScenario;
-use crate::syntax::Document;
 
 /// An entry of `architectures.ron`.
 #[derive(Clone, Debug, Deserialize)]

@@ -1,6 +1,6 @@
 //! Builds a candidate's fault plan: each required failure in turn, followed by a quiet period.
 
-use sim_core::__private::{Fault, PlannedFault, Trigger, TriggerCondition};
+use sim_core::faults::{Fault, PlannedFault, Trigger, TriggerCondition};
 use sim_core::{Crash, PartitionShape, SimDuration, Target};
 
 use super::candidates::{Coordinator, Design, START};

@@ -1,12 +1,12 @@
 //! Exports the candidates as scenario files and comparison files, with the requirements as their checks.
 
-use checks::__private::cost;
+use checks::metric::services::cost;
+use scenarios::format::error::ScenarioError;
+use scenarios::format::schema::Scenario;
 
 use super::candidates::Design;
 use super::requirements::{LOST, MetricNames, OUTAGE, Subject, check, up_to};
 use super::{Advice, Study};
-use crate::format::error::ScenarioError;
-use crate::format::schema::Scenario;
 
 /// The requirements that the load test checks. The failure test checks the others.
 const LOAD_TEST_SUBJECTS: [Subject; 3] = [Subject::Load, Subject::Reads, Subject::Writes];

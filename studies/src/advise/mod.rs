@@ -11,33 +11,32 @@ mod audit;
 mod candidates;
 mod failures;
 mod files;
-pub(crate) mod requirements;
-pub(crate) mod requirements_file;
-pub(crate) mod result;
+pub mod requirements;
+pub mod requirements_file;
+pub mod result;
 mod runs;
 mod sites;
-pub(crate) mod summary;
+pub mod summary;
 mod traffic;
 mod verification;
 
 use std::ops::Range;
 use std::sync::Arc;
 
-use crate::campaigns::seeds::SeedShard;
-use crate::campaigns::{Campaign, Candidate, RunKey, RunTable};
-use crate::decide::compare::dominance::MARGIN;
-use crate::decide::compare::{Metric, Plan};
-use crate::format::error::ScenarioError;
-use crate::format::schema::{CheckSpec, Scenario};
+use scenarios::campaigns::seeds::SeedShard;
+use scenarios::campaigns::{Campaign, Candidate, RunKey, RunTable};
+use scenarios::format::error::ScenarioError;
+use scenarios::format::schema::{CheckSpec, Scenario};
 
+use crate::compare::dominance::MARGIN;
+use crate::compare::{Metric, Plan};
 pub use candidates::Architecture;
-pub use requirements_file::{BasicRequirements, Requirements};
-pub use result::Advice;
-pub use verification::{AuditResult, Verification};
-
 use candidates::{Design, architectures, loaded};
 use requirements::{LOST, MetricNames, OUTAGE, Subject, check, is_met};
+pub use requirements_file::{BasicRequirements, Requirements};
+pub use result::Advice;
 use runs::Runner;
+pub use verification::{AuditResult, Verification};
 
 /// The template for a new requirements file.
 pub const STARTER: &str = include_str!("starter.ron");

@@ -5,12 +5,12 @@
 
 use std::ops::RangeInclusive;
 
+use scenarios::campaigns::RunSummary;
+use scenarios::format::schema::CheckSpec;
 use sim_core::SimDuration;
 
 use super::Architecture;
 use super::requirements_file::{BasicRequirements, Consistency};
-use crate::campaigns::RunSummary;
-use crate::format::schema::CheckSpec;
 
 /// A kind of requirement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -73,19 +73,19 @@ const SESSION_ANOMALIES: &str = "session_anomalies";
 
 /// Names of the metrics that the audit adds to a candidate's results.
 pub(super) mod audited {
-    pub(in crate::decide::advise) const PREFIX: &str = "audit_";
-    pub(in crate::decide::advise) const SERVED: &str = "audit_availability";
-    pub(in crate::decide::advise) const READS: &str = "audit_read_ms_p99";
-    pub(in crate::decide::advise) const WRITES: &str = "audit_write_ms_p99";
-    pub(in crate::decide::advise) const OPERATIONS: &str = "audit_operations";
+    pub(in crate::advise) const PREFIX: &str = "audit_";
+    pub(in crate::advise) const SERVED: &str = "audit_availability";
+    pub(in crate::advise) const READS: &str = "audit_read_ms_p99";
+    pub(in crate::advise) const WRITES: &str = "audit_write_ms_p99";
+    pub(in crate::advise) const OPERATIONS: &str = "audit_operations";
     /// The audited `Consistency`, stored as its discriminant.
-    pub(in crate::decide::advise) const CONSISTENCY: &str = "audit_consistency";
-    pub(in crate::decide::advise) const OUTAGE: &str = "audit_outage_ms";
+    pub(in crate::advise) const CONSISTENCY: &str = "audit_consistency";
+    pub(in crate::advise) const OUTAGE: &str = "audit_outage_ms";
     /// Number of planned faults that were never injected.
-    pub(in crate::decide::advise) const MISSING_FAULTS: &str = "audit_missing_faults";
-    pub(in crate::decide::advise) const LOST: &str = "audit_lost_writes";
-    pub(in crate::decide::advise) const STRETCH: &str = "audit_recovery_point_ms";
-    pub(in crate::decide::advise) const UNREAD_KEYS: &str = "audit_unread_keys";
+    pub(in crate::advise) const MISSING_FAULTS: &str = "audit_missing_faults";
+    pub(in crate::advise) const LOST: &str = "audit_lost_writes";
+    pub(in crate::advise) const STRETCH: &str = "audit_recovery_point_ms";
+    pub(in crate::advise) const UNREAD_KEYS: &str = "audit_unread_keys";
 }
 
 impl MetricNames {

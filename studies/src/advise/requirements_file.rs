@@ -1,12 +1,12 @@
 //! The requirements file of `squall advise`: its fields and their validation.
 
+use scenarios::format::error::ScenarioError;
+use scenarios::format::schema::Prices;
+use scenarios::syntax::{Document, Kind, raise, read_by, tree_of};
 use serde::{Deserialize, Deserializer, Serialize};
 use sim_core::{Describe, Rate, SimDuration};
 
 use super::sites::Sites;
-use crate::format::error::ScenarioError;
-use crate::format::schema::Prices;
-use crate::syntax::{Document, Kind, raise, read_by, tree_of};
 
 /// Declares a struct with the fields that [`BasicRequirements`] and [`Requirements`] share, plus the fields given.
 macro_rules! with_shared_fields {
@@ -71,7 +71,6 @@ macro_rules! with_shared_fields {
 
 with_shared_fields! {
     /// Requirements of a replicated store.
-    #[non_exhaustive]
     pub struct Requirements {
         /// Failures that the store must survive, one after the other. Default: `[Node]`.
         #[serde(default = "one_node")]
@@ -131,7 +130,6 @@ pub enum Failure {
 
 /// A failure that the store must survive. It lasts longer than the tolerated downtime, and at least 30 s.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
-#[non_exhaustive]
 pub enum Disaster {
     /// One node (the leader or primary, if any) is isolated for 2 s and then lost with its disk. An empty node later
     /// replaces it.

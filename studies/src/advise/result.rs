@@ -3,7 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use checks::__private::{Better, cost};
+use checks::metric::descriptor::Better;
+use checks::metric::services::cost;
+use scenarios::campaigns::{LoggedSummary, RunKey, RunSummary, RunTable};
 use sim_core::SimDuration;
 
 use super::requirements::{
@@ -11,10 +13,9 @@ use super::requirements::{
 };
 use super::requirements_file::{BasicRequirements, Consistency};
 use super::{Study, failures};
-use crate::campaigns::{LoggedSummary, RunKey, RunSummary, RunTable};
-use crate::decide::compare::Comparison;
-use crate::decide::compare::dominance::MARGIN;
-use crate::decide::harm::is_within_margin;
+use crate::compare::Comparison;
+use crate::compare::dominance::MARGIN;
+use crate::harm::is_within_margin;
 
 /// The share and the milliseconds by which mean latencies may differ in a tie. Products that implement one architecture
 /// differ by more than that.

@@ -6,9 +6,21 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use checks::__private::{cost, lost_writes};
-use checks::Metrics;
-use sim_core::__private::{FaultKind, OperationKind, Record, Scripted};
+use checks::metric::Metrics;
+use checks::metric::replicas::anomalies;
+use checks::metric::services::cost;
+use scenarios::campaigns::seeds::Seeds;
+use scenarios::campaigns::{Campaign, LoggedSummary, RunKey, RunSummary, RunTable};
+use scenarios::format::error::ScenarioError;
+use scenarios::format::limits::{self, ProgressHandle};
+use scenarios::format::schema::{CheckSpec, Scenario};
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::caveats::Caveat;
+use scenarios::runner::{Outcome, RunOptions, driver, run_with_pulse, with_scenario_id};
+use sim_core::clients::script::Scripted;
+use sim_core::clients::workload::OperationKind;
+use sim_core::faults::FaultKind;
+use sim_core::records::Record;
 use sim_core::{Entry, Load, SimDuration, Time, WorkloadConfig};
 
 use super::candidates::{Design, START, loaded};
@@ -16,14 +28,6 @@ use super::requirements::{LOST, MetricNames, OUTAGE, SERVED, audited};
 use super::requirements_file::Requirements;
 use super::traffic::{LoadTest, Traffic};
 use super::{Study, audit};
-use crate::campaigns::seeds::Seeds;
-use crate::campaigns::{Campaign, LoggedSummary, RunKey, RunSummary, RunTable};
-use crate::format::error::ScenarioError;
-use crate::format::limits::{self, ProgressHandle};
-use crate::format::schema::{CheckSpec, Scenario};
-use crate::format::validated::ValidScenario;
-use crate::runner::caveats::Caveat;
-use crate::runner::{Outcome, RunOptions, driver, run_with_pulse, with_scenario_id};
 
 /// Delay between the clients' last operation and the first final read, long enough for all retries to end.
 const QUIET: SimDuration = SimDuration::secs(10);
@@ -180,8 +184,7 @@ fn run_load_test(loaded: &ValidScenario, seed: u64, pulse: &Arc<ProgressHandle>,
 /// Runs a failure test. Its lost writes are those of its worst failure.
 fn run_failure_test(loaded: &ValidScenario, seed: u64, pulse: &Arc<ProgressHandle>) -> Outcome {
     let mut outcome = run_with_pulse(loaded, seed, &RunOptions::default(), pulse);
-    if let Some((count, invoked)) =
-        outcome.metrics.get_mut(LOST).zip(lost_writes::invocations(&outcome.record))
+    if let Some((count, invoked)) = outcome.metrics.get_mut(LOST).zip(anomalies::invocations(&outcome.record))
     {
         let failures = failure_times(&outcome.record);
         let mut counts = vec![0.0; failures.len() + 1];

@@ -1,14 +1,14 @@
 //! Formats the result of `squall advise` as text and as JSON.
 
+use scenarios::format::build_id::VERSION;
 use serde_json::{Value, json};
-use sim_core::__private::milliseconds;
 use sim_core::SimDuration;
+use sim_core::types::number::milliseconds;
 
 use super::requirements::Subject;
 use super::requirements_file::Consistency;
 use super::result::{Advice, Change, Evidence};
 use super::{Architecture, BasicRequirements, Study};
-use crate::format::build_id::VERSION;
 
 /// Formats a duration, given in ms, in a suitable unit.
 #[must_use]

@@ -4,8 +4,11 @@
 //! measure an outage precisely, and low enough to simulate minutes. So neither the advice nor its running time depends
 //! much on the required rates.
 
-use sim_core::__private::clients::RetryConfig;
-use sim_core::__private::{Arrivals, Backoff, ClientConfig, Jitter, KeyDistribution, OperationKind};
+use sim_core::clients::ClientConfig;
+use sim_core::clients::load::Arrivals;
+use sim_core::clients::retry::RetryConfig;
+use sim_core::clients::workload::{KeyDistribution, OperationKind};
+use sim_core::policy::backoff::{Backoff, Jitter};
 use sim_core::{Load, Rate, Routing, SimDuration, WorkloadConfig};
 
 use super::candidates::START;

@@ -1,16 +1,15 @@
 //! Reports the independent audit of a candidate's runs, requirement by requirement.
 
+use scenarios::campaigns::{RunKey, RunSummary, RunTable};
 use serde::Serialize;
 use sim_core::SimDuration;
 
 use super::Study;
 use super::requirements::{SERVED, Subject, audited, audited_consistency, is_refuted};
 use super::summary::{consistency_name, format_ms};
-use crate::campaigns::{RunKey, RunSummary, RunTable};
 
 /// The result of auditing a candidate's histories independently of the metrics and checkers that chose it.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-#[non_exhaustive]
 pub struct Verification {
     pub candidate: String,
     /// Number of failure-test runs audited.
@@ -25,7 +24,6 @@ pub struct Verification {
 
 /// The worst audited value for one requirement, over all runs.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-#[non_exhaustive]
 pub struct AuditResult {
     /// The name of the requirement's field in the file, or `load`.
     pub requirement: &'static str,

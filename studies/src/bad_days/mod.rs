@@ -11,10 +11,9 @@ mod troubles;
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::Record;
+use scenarios::format::schema::Scenario;
 use sim_core::SimDuration;
-
-use crate::format::schema::Scenario;
+use sim_core::records::Record;
 
 /// The factor by which a slow dependency's work takes longer.
 pub(crate) const SLOWDOWN: f64 = 2.0;

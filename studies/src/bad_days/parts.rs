@@ -1,11 +1,12 @@
 //! The parts of a system that can fail, with the words and the targets for their nodes.
 
-use models::__private::Component;
-use sim_core::__private::{Record, Roles};
+use models::interface::planning::Component;
+use scenarios::format::schema::Scenario;
+use sim_core::records::Record;
+use sim_core::records::terminology::Roles;
 use sim_core::{RoleClass, SimDuration};
 
 use super::Reach;
-use crate::format::schema::Scenario;
 
 /// A component, or all nodes of a model that declares none.
 pub(super) struct Part {

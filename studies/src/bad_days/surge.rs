@@ -2,10 +2,9 @@
 
 use std::ops::Range;
 
-use sim_core::__private::Arrivals;
+use scenarios::format::schema::Scenario;
+use sim_core::clients::load::Arrivals;
 use sim_core::{Load, SimDuration};
-
-use crate::format::schema::Scenario;
 
 /// A repeating curve is written out up to this many points.
 const POINTS_MAX: usize = 10_000;

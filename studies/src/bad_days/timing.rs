@@ -1,13 +1,14 @@
 //! The start and the length of a failure in a comparison. It lasts until the system has reacted.
 
-use sim_core::__private::{Record, Roles};
+use scenarios::format::error::ScenarioError;
+use scenarios::format::schema::Scenario;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::attempt;
+use sim_core::records::Record;
+use sim_core::records::terminology::Roles;
 use sim_core::{Load, RoleClass, SimDuration};
 
 use super::{BadDay, Failure, Reach};
-use crate::format::error::ScenarioError;
-use crate::format::schema::Scenario;
-use crate::format::validated::ValidScenario;
-use crate::runner::attempt;
 
 /// A failure lasts this many times as long as the reaction to it.
 const BEYOND_REACTION: f64 = 1.5;

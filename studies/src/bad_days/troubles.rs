@@ -1,13 +1,13 @@
 //! The failures that pass, each at several severities: hangs, slow nodes, errors, surges, rollouts and lost packets.
 
-use sim_core::__private::duration;
+use scenarios::format::schema::Scenario;
 use sim_core::SimDuration;
+use sim_core::types::number::duration;
 
 use super::Duty::{Gated, Searched};
 use super::Severity::{Common, Extreme, Severe};
 use super::parts::{Node, Part};
 use super::{BadDay, Duty, Event, Failure, Length, Reach, Severity, surge};
-use crate::format::schema::Scenario;
 
 /// The longest that the timeouts of other parts make a node hang.
 const SPREAD_MAX: SimDuration = SimDuration::secs(10);

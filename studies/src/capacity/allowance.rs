@@ -4,14 +4,18 @@
 
 use std::collections::BTreeMap;
 
-use checks::__private::metric::{self, Kind};
-use checks::__private::{Aspect, Percentile, Waits, entry_point, is_open};
-use sim_core::__private::{MethodNames, Record, percent_trimmed};
+use checks::metric;
+use checks::metric::availability::in_flight::is_open;
+use checks::metric::declaration::Kind;
+use checks::metric::served::{Aspect, Percentile, Waits, entry_point};
+use scenarios::campaigns::run_summary::{AVAILABILITY, ERROR_RATE};
+use scenarios::format::schema::CheckSpec;
+use sim_core::records::Record;
+use sim_core::records::terminology::MethodNames;
+use sim_core::types::number::percent_trimmed;
 use sim_core::{Entry, SimDuration, Time};
 
-use crate::campaigns::run_summary::{AVAILABILITY, ERROR_RATE};
-use crate::decide::options::goal::Requirement;
-use crate::format::schema::CheckSpec;
+use crate::options::goal::Requirement;
 
 /// The share of degraded replies that any objective allows.
 const DEGRADED_MIN: f64 = 0.01;

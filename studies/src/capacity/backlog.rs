@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use checks::__private::is_open;
-use sim_core::__private::Record;
+use checks::metric::availability::in_flight::is_open;
+use scenarios::runner::caveats::Caveat;
+use sim_core::records::Record;
 use sim_core::{Call, Time};
-
-use crate::runner::caveats::Caveat;
 
 /// The share of a trial in which the system fills.
 const FILLING: f64 = 0.2;

@@ -1,6 +1,8 @@
 //! Finds the busiest resources by hand, and tests which of them limits the load.
 
-use models::__private::MarkCounts;
+use models::interface::planning::MarkCounts;
+use scenarios::runner::Outcome;
+use scenarios::runner::caveats::Caveat;
 use sim_core::{SimDuration, Time};
 
 use super::End;
@@ -8,8 +10,6 @@ use super::demand::{self, Demand};
 use super::search::{self, Trial};
 use super::timeline::Timeline;
 use super::trial::Case;
-use crate::runner::Outcome;
-use crate::runner::caveats::Caveat;
 
 /// The number of steps above the capacity at which a doubled resource has to pass.
 const STEPS_BEYOND: i32 = 3;

@@ -1,6 +1,6 @@
 //! Spends the bursts of rate limits and retry budgets. They start full, and would hide their steady rates from a trial.
 
-use crate::catalog::field_paths::FieldPath;
+use scenarios::catalog::field_paths::FieldPath;
 
 /// The ends of the paths of such reserves.
 const RESERVES: [&str; 2] = [".TokenBucket.burst", ".Tokens.size"];

@@ -1,13 +1,13 @@
 //! Finds the capacity and the bottleneck in one state of the system.
 
-use models::__private::Unknown;
+use models::interface::planning::Unknown;
 
 use super::estimate::{Estimate, step_of};
 use super::search::{self, Trial};
 use super::timeline::Length;
 use super::trial::{Case, Study};
 use super::{DayCapacity, Demand, End};
-use crate::decide::bad_days::BadDay;
+use crate::bad_days::BadDay;
 
 /// The number of long runs that confirm the healthy capacity. A failure's has one.
 const LONG_RUNS: u64 = 3;

@@ -2,14 +2,17 @@
 
 use std::ops::ControlFlow;
 
-use models::__private::MarkCounts;
+use models::interface::planning::MarkCounts;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::run_observed;
 use serde::Serialize;
-use sim_core::__private::{AnyNode, FaultKind, NodeInput, SimEvent};
+use sim_core::engine::nodes::any_node::AnyNode;
+use sim_core::engine::nodes::dispatch::NodeInput;
+use sim_core::engine::observer::SimEvent;
+use sim_core::faults::FaultKind;
 use sim_core::{Distribution, Fingerprint, Observer, Time, Violation};
 
-use crate::decide::bad_days::{BadDay, SLOWDOWN};
-use crate::format::validated::ValidScenario;
-use crate::runner::run_observed;
+use crate::bad_days::{BadDay, SLOWDOWN};
 
 /// The demand for one resource.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -101,12 +104,7 @@ struct Inputs {
 }
 
 impl Observer<AnyNode> for Inputs {
-    fn on_engine_event(
-        &mut self,
-        at: Time,
-        _: Fingerprint,
-        event: &SimEvent<'_, AnyNode>,
-    ) -> ControlFlow<Violation> {
+    fn before(&mut self, at: Time, _: Fingerprint, event: &SimEvent<'_, AnyNode>) -> ControlFlow<Violation> {
         match event {
             SimEvent::Injected(injection) if injection.fault == FaultKind::Slow => {
                 self.slowed.extend(injection.targets.iter().map(|node| node.index()));

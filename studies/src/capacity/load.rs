@@ -1,11 +1,14 @@
 //! A scenario's load as a steady stream that can have any rate.
 
-use sim_core::__private::{Arrivals, ClientConfig, OperationKind, Record};
+use scenarios::format::schema::Scenario;
+use scenarios::format::validated::ValidScenario;
+use sim_core::clients::ClientConfig;
+use sim_core::clients::load::Arrivals;
+use sim_core::clients::workload::OperationKind;
+use sim_core::records::Record;
 use sim_core::{Load, Rate, SimDuration};
 
 use super::timeline::Timeline;
-use crate::format::schema::Scenario;
-use crate::format::validated::ValidScenario;
 
 /// A trial aims at this many operations within this many seconds.
 const OPERATIONS: f64 = 20_000.0;

@@ -23,24 +23,23 @@ mod trial;
 use std::ops::Range;
 use std::sync::atomic::AtomicBool;
 
+use scenarios::campaigns::Progress;
+use scenarios::campaigns::log::Log;
+use scenarios::catalog::field_paths;
+use scenarios::format::error::ScenarioError;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::Outcome;
+use scenarios::runner::caveats::Caveat;
+use scenarios::runner::parallel::par_map;
 use sim_core::SimDuration;
 
+use crate::bad_days::{self, BadDay};
+use crate::options::goal::Requirement;
 pub use bursts::TOKENS_LEFT;
 pub use demand::Demand;
-pub use result::{Capacity, DayCapacity, LoadPoint, Stall};
-
-use crate::campaigns::Progress;
-use crate::campaigns::log::Log;
-use crate::catalog::field_paths;
-use crate::decide::bad_days::{self, BadDay};
-use crate::decide::options::goal::Requirement;
-use crate::format::error::ScenarioError;
-use crate::format::validated::ValidScenario;
-use crate::runner::Outcome;
-use crate::runner::caveats::Caveat;
-use crate::runner::parallel::par_map;
 use load::SteadyLoad;
 use objective::Objective;
+pub use result::{Capacity, DayCapacity, LoadPoint, Stall};
 use timeline::{Inertia, Length};
 use trial::{Case, Study, scaled_out};
 

@@ -2,20 +2,20 @@
 
 use std::sync::Arc;
 
-use checks::__private::Served;
+use checks::metric::served::Served;
 use checks::verdict::Verdict;
-use sim_core::__private::{number, percent_trimmed};
+use scenarios::campaigns::run_summary::{served_value, value_of};
+use scenarios::format::error::ScenarioError;
+use scenarios::format::schema::{CheckSpec, Scenario};
+use scenarios::runner::Outcome;
+use scenarios::runner::caveats::Caveat;
+use scenarios::syntax::nearest;
 use sim_core::Time;
+use sim_core::types::number::{number, percent_trimmed};
 
 use super::allowance::Allowances;
-use crate::campaigns::run_summary::{served_value, value_of};
-use crate::decide::compare::undone::has_events;
-use crate::decide::options::goal::Requirement;
-use crate::format::error::ScenarioError;
-use crate::format::schema::{CheckSpec, Scenario};
-use crate::runner::Outcome;
-use crate::runner::caveats::Caveat;
-use crate::syntax::nearest;
+use crate::compare::undone::has_events;
+use crate::options::goal::Requirement;
 
 /// Without a stated objective, the availability may fall by this much from that of a light load.
 const AVAILABILITY_LOST: f64 = 0.01;

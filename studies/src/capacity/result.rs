@@ -1,12 +1,12 @@
 //! The result of a study of capacity.
 
-use models::__private::Unknown;
+use models::interface::planning::Unknown;
+use scenarios::runner::Outcome;
+use scenarios::runner::caveats::Caveat;
 use serde::{Deserialize, Serialize};
 use sim_core::SimDuration;
 
 use super::{CapacityPlan, Demand};
-use crate::runner::Outcome;
-use crate::runner::caveats::Caveat;
 
 /// The highest loads that meet an objective, in operations per second.
 #[derive(Clone, Debug)]

@@ -1,6 +1,7 @@
 //! Finds the highest step of a ladder of rates that passes, and the interval of the median of several such searches.
 
-use checks::__private::{LEVEL, sign_test};
+use checks::stats::paired::LEVEL;
+use checks::stats::permutation_test::sign_test;
 
 /// The ratio of neighbouring rates.
 pub(super) const STEP: f64 = 1.02;

@@ -1,6 +1,6 @@
 //! Finds the highest load at which the healthy system recovers from a short stall of its bottleneck.
 
-use sim_core::__private::{Fault, PlannedFault, Trigger};
+use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::{SimDuration, Target};
 
 use super::timeline::OPERATIONS_MAX;

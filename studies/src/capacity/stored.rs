@@ -2,7 +2,7 @@
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use sim_core::__private::content_hash;
+use sim_core::env::fingerprint::content_hash;
 
 use super::End;
 use super::trial::Case;

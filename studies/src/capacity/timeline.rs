@@ -1,11 +1,11 @@
 //! The phases of a trial: a rising load, a time to settle, and the time that is judged.
 
-use models::__private::Component;
+use models::interface::planning::Component;
+use scenarios::format::schema::Scenario;
 use sim_core::SimDuration;
 
 use super::FAILURE_AT;
 use super::load::SteadyLoad;
-use crate::format::schema::Scenario;
 
 /// The load begins when the system has had this long to react to a failure, or to warm up.
 const REACTION: SimDuration = SimDuration::secs(60);

@@ -3,10 +3,16 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use models::__private::{Component, MarkCounts};
+use models::interface::planning::{Component, MarkCounts};
+use scenarios::format::error::ScenarioError;
+use scenarios::format::limits::{self, ProgressHandle};
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::caveats::Caveat;
+use scenarios::runner::convergence_sampler::early_end::EarlyEnd;
+use scenarios::runner::verdicts::load_interval;
+use scenarios::runner::{Outcome, RunOptions, driver};
 use serde::{Deserialize, Serialize};
-use sim_core::__private::Abort;
-use sim_core::__private::Record;
+use sim_core::records::{Abort, Record};
 use sim_core::{SimDuration, Time};
 
 use super::load::SteadyLoad;
@@ -14,14 +20,7 @@ use super::objective::Objective;
 use super::search::{self, Trial};
 use super::timeline::{Inertia, Length, Timeline};
 use super::{CapacityPlan, End, FAILURE_AT, backlog, ended_early};
-use crate::decide::bad_days::BadDay;
-use crate::format::error::ScenarioError;
-use crate::format::limits::{self, ProgressHandle};
-use crate::format::validated::ValidScenario;
-use crate::runner::caveats::Caveat;
-use crate::runner::convergence_sampler::early_end::EarlyEnd;
-use crate::runner::verdicts::load_interval;
-use crate::runner::{Outcome, RunOptions, driver};
+use crate::bad_days::BadDay;
 
 /// The number of times that a trial is tested for being hopeless.
 const LOOKS: f64 = 10.0;

@@ -1,6 +1,7 @@
 //! Statistical analysis of a comparison's finished runs. [`super::summary`] turns the results into sentences.
 
-use checks::__private::{Better, Difference, holm};
+use checks::metric::descriptor::Better;
+use checks::stats::paired::{Difference, holm};
 use indexmap::IndexMap;
 
 use super::answers::Answers;
@@ -10,10 +11,10 @@ use super::reservations::Reservations;
 use super::standing::Standing;
 use super::undone::{Undone, has_events, may_win};
 use super::{Plan, RunKey, RunSummary, RunTable, dominance, hidden, outage, summary};
-use crate::decide::harm::shortfall::Field;
-use crate::decide::intervals;
-use crate::decide::options::goal::Requirement;
-use crate::decide::options::metric::Metric;
+use crate::harm::shortfall::Field;
+use crate::intervals;
+use crate::options::goal::Requirement;
+use crate::options::metric::Metric;
 
 /// Analyzes the finished runs with seeds below `until`.
 pub(super) fn judge(plan: &Plan, runs: &RunTable, until: u64, stopped: bool) -> Comparison {

@@ -1,11 +1,12 @@
 //! The questions that a comparison answers, and the candidates that answer each well enough.
 
-use checks::__private::{Better, Difference};
+use checks::metric::descriptor::Better;
+use checks::stats::paired::Difference;
 
 use super::comparison::{Comparison, MetricComparison};
 use super::summary::good_in_all;
-use crate::decide::harm::is_within_margin;
-use crate::decide::harm::shortfall::Shortfalls;
+use crate::harm::is_within_margin;
+use crate::harm::shortfall::Shortfalls;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Question {

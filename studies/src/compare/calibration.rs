@@ -7,13 +7,13 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use scenarios::campaigns::seeds::SeedShard;
+use scenarios::resolve::load;
+use scenarios::runner::parallel::par_map;
 use sim_core::{Distribution, Rng, SimDuration};
 
 use super::dominance::MARGIN;
 use super::{Candidate, Comparison, Metric, Plan, RunKey, RunSummary, RunTable};
-use crate::campaigns::seeds::SeedShard;
-use crate::resolve::load;
-use crate::runner::parallel::par_map;
 
 /// Distribution of a candidate's synthetic noise, which is added to a component that all candidates share.
 #[derive(Clone, Copy, Debug)]

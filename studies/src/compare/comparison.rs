@@ -1,14 +1,15 @@
 //! The result of a comparison and its JSON encoding.
 
-use checks::__private::{Better, Difference, LEVEL};
-use checks::Summary;
+use checks::metric::descriptor::Better;
+use checks::stats::paired::{Difference, LEVEL};
+use checks::stats::summary::Summary;
 use indexmap::IndexMap;
+use scenarios::format::build_id::VERSION;
 use serde_json::{Value, json};
 
 use super::gate_result::GateResult;
-use crate::decide::intervals;
-use crate::decide::options::metric::direction_name;
-use crate::format::build_id::VERSION;
+use crate::intervals;
+use crate::options::metric::direction_name;
 
 /// The result of comparing candidates on the same seeds.
 #[derive(Clone, Debug)]

@@ -5,17 +5,17 @@
 //! larger in one field and smaller in another is neither larger nor smaller. If the scenarios define prices, cost
 //! decides instead.
 
-use checks::__private::cost;
+use checks::metric::services::cost;
+use scenarios::format::schema::{CheckSpec, Scenario};
+use scenarios::format::validated::ValidScenario;
 use serde_json::Value;
-use sim_core::__private::{Bandwidth, Member, Shape};
 use sim_core::Describe as _;
+use sim_core::types::describe::{Member, Shape};
+use sim_core::types::units::Bandwidth;
 
 use super::RunTable;
 use super::comparison::{Comparison, MetricComparison};
-use crate::compat::sizes::implied_sizes;
-use crate::decide::harm::is_within_margin;
-use crate::format::schema::{CheckSpec, Scenario};
-use crate::format::validated::ValidScenario;
+use crate::harm::is_within_margin;
 
 /// Default indifference margin: a relative gain below this does not justify a larger system.
 pub const MARGIN: f64 = 0.02;
@@ -31,11 +31,10 @@ pub(crate) fn smaller<'l>(
     candidates: impl Iterator<Item = &'l ValidScenario>,
     than: &ValidScenario,
 ) -> Vec<usize> {
-    let implied = implied_sizes(&than.scenario.model);
     let than = settings(than);
     candidates
         .enumerate()
-        .filter(|(_, candidate)| only_larger(&settings(candidate), &than, implied))
+        .filter(|(_, candidate)| only_larger(&settings(candidate), &than))
         .map(|(index, _)| index)
         .collect()
 }
@@ -46,35 +45,31 @@ pub(super) fn larger(candidates: &[&ValidScenario]) -> Vec<Vec<usize>> {
         return vec![Vec::new(); candidates.len()];
     }
     let all: Vec<Value> = candidates.iter().map(|item| settings(item)).collect();
-    let larger_than = |(candidate, item): (&&ValidScenario, &Value)| {
-        let implied = implied_sizes(&candidate.scenario.model);
-        (0..all.len()).filter(|other| only_larger(item, &all[*other], implied)).collect()
-    };
-    candidates.iter().zip(&all).map(larger_than).collect()
+    let larger_than = |item: &Value| (0..all.len()).filter(|other| only_larger(item, &all[*other])).collect();
+    all.iter().map(larger_than).collect()
 }
 
-/// Returns whether scenario `b` differs from `a` only by having larger values in size fields. Fields named in `implied`
-/// also count as sizes.
-fn only_larger(a: &Value, b: &Value, implied: &[&str]) -> bool {
-    a != b && grows(Scenario::SHAPE, a, b, implied)
+/// Returns whether scenario `b` differs from `a` only by having larger values in size fields.
+fn only_larger(a: &Value, b: &Value) -> bool {
+    a != b && grows(Scenario::SHAPE, a, b)
 }
 
 /// Returns whether `a` and `b` are equal except for size fields that are larger in `b`.
-fn grows(shape: Shape, a: &Value, b: &Value, implied: &[&str]) -> bool {
+fn grows(shape: Shape, a: &Value, b: &Value) -> bool {
     match (shape, a, b) {
         _ if a == b => true,
-        (Shape::Optional(inner), ..) => grows(*inner, a, b, implied),
+        (Shape::Optional(inner), ..) => grows(*inner, a, b),
         (Shape::List(item), Value::Array(a), Value::Array(b)) => {
-            a.len() == b.len() && a.iter().zip(b).all(|(a, b)| grows(*item, a, b, implied))
+            a.len() == b.len() && a.iter().zip(b).all(|(a, b)| grows(*item, a, b))
         }
         (Shape::Tuple(shapes), Value::Array(a), Value::Array(b)) => {
-            shapes.iter().zip(a.iter().zip(b)).all(|(shape, (a, b))| grows(*shape, a, b, implied))
+            shapes.iter().zip(a.iter().zip(b)).all(|(shape, (a, b))| grows(*shape, a, b))
         }
         (_, Value::Object(a), Value::Object(b)) => {
             let entry_grows = |((name, a), b): ((&String, &Value), &Value)| match shape {
                 _ if a == b => true,
-                Shape::Map([_, value]) => grows(*value, a, b, implied),
-                _ => shape.member(name).is_some_and(|member| member_grows(&member, a, b, implied)),
+                Shape::Map([_, value]) => grows(*value, a, b),
+                _ => shape.member(name).is_some_and(|member| member_grows(&member, a, b)),
             };
             a.keys().eq(b.keys()) && a.iter().zip(b.values()).all(entry_grows)
         }
@@ -82,13 +77,12 @@ fn grows(shape: Shape, a: &Value, b: &Value, implied: &[&str]) -> bool {
     }
 }
 
-fn member_grows(member: &Member, a: &Value, b: &Value, implied: &[&str]) -> bool {
-    let is_size = member.is_size() || implied.contains(&member.name);
+fn member_grows(member: &Member, a: &Value, b: &Value) -> bool {
     let amount =
         |value: &Value| value.as_f64().or_else(|| Some(value.as_str()?.parse::<Bandwidth>().ok()?.get()));
     match (amount(a), amount(b)) {
-        (Some(a), Some(b)) if is_size => a < b,
-        _ => grows(member.shape, a, b, implied),
+        (Some(a), Some(b)) if member.is_size() => a < b,
+        _ => grows(member.shape, a, b),
     }
 }
 
@@ -180,10 +174,10 @@ impl Comparison {
 
 #[cfg(test)]
 mod tests {
-    use checks::__private::Better;
+    use checks::metric::descriptor::Better;
+    use scenarios::resolve::load;
 
     use super::{MARGIN, is_within_margin, larger};
-    use crate::resolve::load;
 
     fn sizes(name: &str, sets: &[&[&str]]) -> Vec<Vec<usize>> {
         let load = |set: &&[&str]| {

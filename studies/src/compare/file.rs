@@ -5,19 +5,19 @@
 
 use std::path::Path;
 
+use scenarios::format::error::ScenarioError;
+use scenarios::format::{input, library};
+use scenarios::resolve::compared_scenarios;
+use scenarios::syntax::Document;
+use scenarios::teaching::Link;
 use serde::Deserialize;
-use sim_core::__private::Shape;
+use sim_core::types::describe::Shape;
 use sim_core::{Describe, Ratio};
 
 use super::grid::Source;
-use crate::decide::options::goal::Requirement;
-use crate::decide::options::metric::Metric;
-use crate::decide::options::parameter::listed;
-use crate::format::error::ScenarioError;
-use crate::format::{input, library};
-use crate::resolve::compared_scenarios;
-use crate::syntax::Document;
-use crate::teaching::Link;
+use crate::options::goal::Requirement;
+use crate::options::metric::Metric;
+use crate::options::parameter::listed;
 
 /// Schema of a comparison file.
 pub const SHAPE: Shape = ComparisonFile::SHAPE;
@@ -127,7 +127,7 @@ fn comparison_text(name: &str) -> Result<Option<String>, ScenarioError> {
     }
 }
 
-pub(crate) fn read(name: &str, text: &str) -> Result<(Vec<Source>, Settings), ScenarioError> {
+pub fn read(name: &str, text: &str) -> Result<(Vec<Source>, Settings), ScenarioError> {
     let document = Document::parse(text, name, SHAPE, &[])?;
     let file: ComparisonFile = document.read()?;
     let mut vary = Vec::new();
@@ -189,9 +189,10 @@ fn resolve_path(comparison: &str, scenario: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use scenarios::format::library;
+
     use super::{read, sources};
-    use crate::decide::compare::candidates;
-    use crate::format::library;
+    use crate::compare::candidates;
 
     #[test]
     fn every_comparison_of_the_library_can_be_run() {

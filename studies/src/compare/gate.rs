@@ -7,15 +7,18 @@
 
 use std::str::FromStr;
 
-use checks::__private::{Better, Difference, FailureRate, better};
-use sim_core::__private::{percent_trimmed, trimmed};
+use checks::metric::descriptor::Better;
+use checks::metric::direction::better;
+use checks::metric::failure_rate::FailureRate;
+use checks::stats::paired::Difference;
+use sim_core::types::number::{percent_trimmed, trimmed};
 
 use super::comparison::Comparison;
 pub use super::gate_result::GateResult;
 use super::undone::Undone;
 use super::{RunKey, RunTable, safety_gate, service_gate};
-use crate::decide::intervals;
-use crate::decide::options::goal::Requirement;
+use crate::intervals;
+use crate::options::goal::Requirement;
 
 /// A limit on how much worse than the baseline a candidate may be on one metric.
 #[derive(Clone, Debug, PartialEq)]

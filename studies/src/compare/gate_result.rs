@@ -1,8 +1,8 @@
 //! The result of evaluating one regression gate for one candidate.
 
-use checks::__private::Difference;
+use checks::stats::paired::Difference;
 use serde_json::{Value, json};
-use sim_core::__private::{difference_with_interval, rounded_to};
+use sim_core::types::number::{difference_with_interval, rounded_to};
 
 /// The result of evaluating one gate for one candidate.
 #[derive(Clone, Debug, PartialEq)]

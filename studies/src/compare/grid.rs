@@ -1,11 +1,12 @@
 //! Expands scenarios into candidates, one for each combination of the values of `--vary path=v1,v2,…`.
 
-use crate::campaigns::Candidate;
-use crate::decide::options::vary::Vary;
-use crate::format::error::ScenarioError;
-use crate::format::header_comment::Action;
-use crate::format::validated::ValidScenario;
-use crate::resolve::load;
+use scenarios::campaigns::Candidate;
+use scenarios::format::error::ScenarioError;
+use scenarios::format::header_comment::Action;
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
+
+use crate::options::vary::Vary;
 
 /// Maximum number of candidates in a comparison.
 pub const CANDIDATES_MAX: usize = 1_000;
@@ -133,7 +134,7 @@ fn duplicate_message(label: &str, other: &str) -> String {
 /// no effect.
 pub(crate) fn validate_varied(paths: &[&str]) -> Result<(), ScenarioError> {
     let standard: Vec<String> =
-        paths.iter().map(|path| crate::catalog::field_paths::standard(path)).collect();
+        paths.iter().map(|path| scenarios::catalog::field_paths::standard(path)).collect();
     for (index, (path, field)) in paths.iter().zip(&standard).enumerate() {
         let message = match standard[..index].iter().position(|earlier| earlier == field) {
             Some(first) if paths[first] == *path => format!("--vary names {path} twice; remove one"),

@@ -1,11 +1,11 @@
 //! Names the losses that a total hides: those of one entry point, degraded replies, and the waits of timeouts.
 
-use checks::__private::{Aspect, Percentile};
-use sim_core::__private::counted;
+use checks::metric::served::{Aspect, Percentile};
+use sim_core::types::number::counted;
 
 use super::ranges::MAIN_METRICS;
 use super::{Plan, RunTable};
-use crate::decide::harm::{Loss, Pair};
+use crate::harm::{Loss, Pair};
 
 /// Most losses that get a sentence.
 const NAMED_MAX: usize = 3;

@@ -9,22 +9,22 @@
 //! losses that a total hides. `ranges` repeats a comparison across the unknown numbers, which leaves `reservations` about
 //! its `answers`. `review` holds the result of one day, and `all_days` searches the bad ones.
 
-pub(crate) mod all_days;
+pub mod all_days;
 mod analyze;
 mod answers;
 #[cfg(test)]
 mod calibration;
 pub(crate) mod comparison;
-pub(crate) mod dominance;
-pub(crate) mod file;
+pub mod dominance;
+pub mod file;
 mod gate;
 pub(crate) mod gate_result;
-pub(crate) mod grid;
+pub mod grid;
 mod hidden;
 mod outage;
 mod ranges;
-pub(crate) mod reservations;
-pub(crate) mod review;
+pub mod reservations;
+pub mod review;
 mod safety_gate;
 mod service_gate;
 mod standing;
@@ -34,20 +34,20 @@ pub(crate) mod validate_metrics;
 
 use std::ops::Range;
 
-use checks::__private::stein_sample_size;
+use checks::stats::paired::stein_sample_size;
+use scenarios::campaigns::Campaign;
+use scenarios::campaigns::seeds::{SeedShard, Seeds};
+use scenarios::format::error::ScenarioError;
+use scenarios::format::validated::ValidScenario;
 
-use crate::campaigns::Campaign;
-use crate::campaigns::seeds::{SeedShard, Seeds};
-use crate::decide::options::goal::Requirement;
-use crate::format::error::ScenarioError;
-use crate::format::validated::ValidScenario;
+use crate::options::goal::Requirement;
 
-pub use crate::campaigns::{Candidate, RunKey, RunSummary, RunTable};
-pub use crate::decide::options::metric::Metric;
-pub use crate::decide::options::vary::Vary;
+pub use crate::options::metric::Metric;
+pub use crate::options::vary::Vary;
 pub use comparison::{Comparison, MetricComparison};
 pub use gate::Gate;
 pub use grid::{Source, candidates, reject_duplicates};
+pub use scenarios::campaigns::{Candidate, RunKey, RunSummary, RunTable};
 
 /// The candidates, metrics and seeds of a comparison.
 #[derive(Clone, Debug)]
@@ -75,7 +75,7 @@ pub struct Plan {
 impl Plan {
     /// Returns the seeds in `range` that a shard runs. With `precision`, every shard runs all of the plan's `seeds`,
     /// because their results determine the total number of seeds.
-    pub(crate) fn seeds_of(&self, part: SeedShard, range: Range<u64>) -> Seeds {
+    pub fn seeds_of(&self, part: SeedShard, range: Range<u64>) -> Seeds {
         let is_first_stage = self.precision.is_some() && range == self.seeds;
         let part = if is_first_stage { SeedShard::WHOLE } else { part };
         Seeds::of(part, self.seeds.start, range)
@@ -97,7 +97,7 @@ impl Plan {
     }
 
     /// Returns the table for this plan's runs.
-    pub(crate) fn empty_table(&self) -> RunTable {
+    pub fn empty_table(&self) -> RunTable {
         RunTable::with_promises(self.candidates.iter().map(safety_gate::promises).collect())
     }
 

@@ -1,9 +1,10 @@
 //! Detects outages: runs in which most of a candidate's operations fail. A mean or median over all runs would hide a
 //! rare outage.
 
+use scenarios::campaigns::run_summary::AVAILABILITY;
+
 use super::comparison::Comparison;
 use super::{RunKey, RunTable};
-use crate::campaigns::run_summary::AVAILABILITY;
 
 /// A run whose availability is below this fraction counts as an outage.
 const OUTAGE_THRESHOLD: f64 = 0.5;
@@ -35,7 +36,7 @@ impl Comparison {
         let is_saved =
             self.outages[best].is_empty() && self.outages.iter().any(|outages| !outages.is_empty());
         let (scenario, overrides, _) = &self.scenarios[best];
-        is_saved.then(|| crate::runner::replay::command("metastable", scenario, overrides, None))
+        is_saved.then(|| scenarios::runner::replay::command("metastable", scenario, overrides, None))
     }
 
     /// Returns a sentence that counts a candidate's outages, if any. The sentence includes a command to replay the
@@ -46,7 +47,10 @@ impl Comparison {
         let but = if self.is_sound(candidate) { "" } else { "; not recommended" };
         let command = match self.unexpected[candidate] {
             0 => {
-                format!("; the first: {}", crate::runner::replay::command("run", scenario, overrides, *first))
+                format!(
+                    "; the first: {}",
+                    scenarios::runner::replay::command("run", scenario, overrides, *first)
+                )
             }
             _ => String::new(),
         };
@@ -63,11 +67,12 @@ impl Comparison {
 mod tests {
     use std::sync::atomic::AtomicBool;
 
-    use crate::campaigns::seeds::SeedShard;
-    use crate::campaigns::{Campaign, Candidate};
-    use crate::decide::compare::dominance::MARGIN;
-    use crate::decide::compare::{Comparison, Metric, Plan};
-    use crate::format::validated::ValidScenario;
+    use scenarios::campaigns::seeds::SeedShard;
+    use scenarios::campaigns::{Campaign, Candidate};
+    use scenarios::format::validated::ValidScenario;
+
+    use crate::compare::dominance::MARGIN;
+    use crate::compare::{Comparison, Metric, Plan};
 
     /// A service that handles 100 requests per second per instance, under a load of 250.
     const SHOP: &str = r#"(

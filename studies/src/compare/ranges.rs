@@ -2,15 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use checks::__private::Aspect;
-use checks::__private::metric::{self, Kind};
-use models::__private::Unknown;
+use checks::metric;
+use checks::metric::declaration::Kind;
+use checks::metric::served::Aspect;
+use models::interface::planning::Unknown;
+use scenarios::campaigns::Campaign;
+use scenarios::format::error::ScenarioError;
 
 use super::answers::{Answers, Evidence, Question};
 use super::reservations::{Flip, Reservation, Reservations, Sample};
 use super::{Candidate, Gate, Plan, RunKey, RunTable, analyze};
-use crate::campaigns::Campaign;
-use crate::format::error::ScenarioError;
 
 /// Most seeds of a comparison at one value of a number.
 const SEEDS_MAX: u64 = 20;

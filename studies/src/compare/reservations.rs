@@ -2,18 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use models::__private::Unknown;
+use models::interface::planning::Unknown;
+use scenarios::campaigns::caveat_tally::CaveatTally;
+use scenarios::format::warnings::Warning;
+use scenarios::runner::caveats::Caveat;
 use serde_json::{Value, json};
-use sim_core::__private::{percent_trimmed, whole};
+use sim_core::types::number::{percent_trimmed, whole};
 
 use super::RunTable;
 use super::answers::Question;
 use super::comparison::Comparison;
 use super::gate_result::GateResult;
 use super::summary::names;
-use crate::campaigns::caveat_tally::CaveatTally;
-use crate::format::warnings::Warning;
-use crate::runner::caveats::Caveat;
 
 /// A value at which a candidate stops being good.
 #[derive(Clone, Debug)]

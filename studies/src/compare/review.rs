@@ -1,16 +1,17 @@
 //! A comparison on one day, across the ranges of the unknown numbers, with its regressions and their causes.
 
-use checks::__private::{Difference, metric};
+use checks::metric;
+use checks::stats::paired::Difference;
+use scenarios::campaigns::Campaign;
+use scenarios::format::error::ScenarioError;
 
 use super::answers::Answers;
 use super::gate_result::GateResult;
 use super::ranges::{self, MAIN_METRICS};
 use super::reservations::Reservations;
 use super::{Candidate, Comparison, Gate, Metric, Plan, RunTable, analyze, hidden};
-use crate::campaigns::Campaign;
-use crate::decide::bad_days::{BadDay, Severity};
-use crate::decide::harm::{Harm, Loss, Pair};
-use crate::format::error::ScenarioError;
+use crate::bad_days::{BadDay, Severity};
+use crate::harm::{Harm, Loss, Pair};
 
 /// The families of metrics that can explain a regression: amplified and failed calls, the critical path, and marks.
 const CAUSES: [&str; 5] = [

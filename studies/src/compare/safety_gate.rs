@@ -1,13 +1,14 @@
 //! The gate that comes with every other: a candidate must keep the safety checks that the baseline keeps.
 
-use checks::__private::{Difference, FailureRate};
+use checks::metric::failure_rate::FailureRate;
+use checks::stats::paired::Difference;
+use scenarios::campaigns::Candidate;
+use scenarios::format::schema::{CheckSpec, Expect};
 
 use super::comparison::Comparison;
 use super::gate_result::GateResult;
 use super::{RunKey, RunTable};
-use crate::campaigns::Candidate;
-use crate::decide::intervals;
-use crate::format::schema::{CheckSpec, Expect};
+use crate::intervals;
 
 /// Returns the names of the safety checks that a candidate's scenario expects to hold.
 pub(super) fn promises(candidate: &Candidate) -> Vec<String> {

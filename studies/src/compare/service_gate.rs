@@ -1,14 +1,15 @@
 //! The gates that come with one on a total: its bound also holds for each entry point, for full replies and for waits.
 
-use checks::__private::metric::{self, Kind};
-use checks::__private::{Aspect, Percentile};
-use sim_core::__private::trimmed;
+use checks::metric;
+use checks::metric::declaration::Kind;
+use checks::metric::served::{Aspect, Percentile};
+use scenarios::campaigns::run_summary::{AVAILABILITY, ERROR_RATE};
+use sim_core::types::number::trimmed;
 
 use super::comparison::Comparison;
 use super::gate_result::GateResult;
 use super::{Gate, RunTable};
-use crate::campaigns::run_summary::{AVAILABILITY, ERROR_RATE};
-use crate::decide::harm::{Loss, Pair};
+use crate::harm::{Loss, Pair};
 
 /// Returns a failed gate for each kind of loss that is surely beyond its bound, and that no stated gate shows.
 pub(super) fn broken(found: &Comparison, runs: &RunTable, gates: &[Gate]) -> Vec<GateResult> {

@@ -5,7 +5,7 @@ use indexmap::IndexMap;
 use super::comparison::{Comparison, MetricComparison};
 use super::reservations::Reservations;
 use super::undone::{Undone, failures_beside};
-use crate::decide::harm::shortfall::Shortfalls;
+use crate::harm::shortfall::Shortfalls;
 
 pub(super) struct Standing<'a> {
     /// Whether a candidate may win, never panicked, and does as well on its checks as any other that may.

@@ -1,15 +1,17 @@
 //! Summarizes a comparison in sentences: the result for each metric, any caveats, and a recommendation.
 
-use checks::__private::{Better, LEVEL, sign_test};
-use sim_core::__private::{difference_with_interval, rounded_to, ungrouped};
+use checks::metric::descriptor::Better;
+use checks::stats::paired::LEVEL;
+use checks::stats::permutation_test::sign_test;
+use sim_core::types::number::{difference_with_interval, rounded_to, ungrouped};
 
 use super::Plan;
 use super::answers::Question;
 use super::comparison::{Bound, Comparison, MetricComparison, pairs};
 use super::standing::Standing;
 use super::undone::none_may_win;
-use crate::decide::harm::shortfall::Shortfalls;
-use crate::decide::intervals;
+use crate::harm::shortfall::Shortfalls;
+use crate::intervals;
 
 /// Returns the minimum number of seeds for a significant result. With fewer, even winning on every seed could be
 /// chance, given the number of pairs tested.
@@ -127,7 +129,7 @@ fn unexpected_note(found: &Comparison, candidate: usize, is_sound: bool) -> Opti
         "{}: {count} of {} runs had an unexpected result{but}; the first: {}",
         found.labels[candidate],
         found.seeds.len(),
-        crate::runner::replay::command("run", scenario, overrides, seed)
+        scenarios::runner::replay::command("run", scenario, overrides, seed)
     ))
 }
 

@@ -1,12 +1,14 @@
 //! Keeps a candidate from winning by work that it did not do: work that it left unfinished or lost, operations that
 //! failed, events that never ended, or nodes that its news never reached.
 
-use checks::__private::metric::{self, UNREACHED_MAX};
-use checks::__private::{Better, better};
-use sim_core::__private::percent_trimmed;
+use checks::metric;
+use checks::metric::descriptor::Better;
+use checks::metric::direction::better;
+use checks::metric::spans::UNREACHED_MAX;
+use scenarios::campaigns::run_summary::ERROR_RATE;
+use sim_core::types::number::percent_trimmed;
 
 use super::{RunKey, RunTable};
-use crate::campaigns::run_summary::ERROR_RATE;
 
 /// A candidate is behind if more than one of this many runs is. The test for a growing queue errs less often.
 const RUNS_PER_EXCEPTION: u64 = 20;

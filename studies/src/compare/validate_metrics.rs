@@ -4,16 +4,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use checks::__private::{FailureRate, Served, is_per_client};
+use checks::metric::failure_rate::FailureRate;
+use checks::metric::is_per_client;
+use checks::metric::served::Served;
+use scenarios::campaigns::run_summary::{AVAILABILITY, ERROR_RATE};
+use scenarios::campaigns::{Candidate, LoggedSummary, Summarize};
+use scenarios::catalog::{self, Kind};
+use scenarios::format::error::ScenarioError;
+use scenarios::format::schema::CheckSpec;
+use scenarios::runner::{RunOptions, run};
+use scenarios::syntax::nearest;
 
-use crate::campaigns::run_summary::{AVAILABILITY, ERROR_RATE};
-use crate::campaigns::{Candidate, LoggedSummary, Summarize};
-use crate::catalog::{self, Kind};
-use crate::decide::varied::caveats::lost_randomness;
-use crate::format::error::ScenarioError;
-use crate::format::schema::CheckSpec;
-use crate::runner::{RunOptions, run};
-use crate::syntax::nearest;
+use crate::varied::caveats::lost_randomness;
 
 /// Checks that each metric in `wanted` appears in one of the first runs of some candidate.
 ///

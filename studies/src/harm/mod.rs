@@ -7,9 +7,12 @@
 mod pair;
 pub(crate) mod shortfall;
 
-use checks::__private::metric::{self, Kind};
-use checks::__private::{Aspect, Better, Difference, Percentile};
-use sim_core::__private::{milliseconds, number, percent_trimmed};
+use checks::metric;
+use checks::metric::declaration::Kind;
+use checks::metric::descriptor::Better;
+use checks::metric::served::{Aspect, Percentile};
+use checks::stats::paired::Difference;
+use sim_core::types::number::{milliseconds, number, percent_trimmed};
 
 pub(crate) use pair::Pair;
 

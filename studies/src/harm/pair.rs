@@ -2,12 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use checks::__private::metric::{self, Kind};
-use checks::__private::{Aspect, Better, Difference, FailureRate, Percentile};
+use checks::metric;
+use checks::metric::declaration::Kind;
+use checks::metric::descriptor::Better;
+use checks::metric::failure_rate::FailureRate;
+use checks::metric::served::{Aspect, Percentile};
+use checks::stats::paired::Difference;
+use scenarios::campaigns::{LoggedSummary, RunKey, RunTable};
 
 use super::{DEGRADED, DOUBLED_METRIC, FAILED_CHECK, Harm, Loss, SPOILED, is_within_margin};
-use crate::campaigns::{LoggedSummary, RunKey, RunTable};
-use crate::decide::options::metric::Metric;
+use crate::options::metric::Metric;
 
 const REPLIES: &str = "operations_ok";
 const LOST_WRITES: &str = "lost_writes";

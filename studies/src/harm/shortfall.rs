@@ -2,14 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use checks::__private::metric::{self, Kind};
-use checks::__private::{Aspect, Percentile};
+use checks::metric;
+use checks::metric::declaration::Kind;
+use checks::metric::served::{Aspect, Percentile};
+use scenarios::campaigns::run_summary::ERROR_RATE;
+use scenarios::campaigns::{Candidate, RunTable};
 
 use super::pair::{covers, means};
 use super::{Loss, Pair};
-use crate::campaigns::run_summary::ERROR_RATE;
-use crate::campaigns::{Candidate, RunTable};
-use crate::decide::options::goal::Requirement;
+use crate::options::goal::Requirement;
 
 /// A loss of replies, or of one entry point's speed, against the candidate that is best in that.
 #[derive(Clone, Debug)]

@@ -11,24 +11,23 @@
 //! longer trigger can be easier to recover from, for example if it opens a circuit breaker. If the system recovers from
 //! the longest trigger, the search therefore tries shorter ones too.
 
-pub(crate) mod setup;
+pub mod setup;
 pub(crate) mod size;
 mod stability_map;
 
 use std::collections::BTreeMap;
 
 use indexmap::IndexMap;
+use scenarios::campaigns::seeds::Seeds;
+use scenarios::campaigns::{Campaign, LoggedSummary, RunKey, RunTable};
+use scenarios::format::error::ScenarioError;
+use scenarios::format::validated::{ValidScenario, erased};
+use scenarios::resolve::load;
+use scenarios::runner::replay::command;
 
-use crate::campaigns::seeds::Seeds;
-use crate::campaigns::{Campaign, LoggedSummary, RunKey, RunTable};
-use crate::decide::bisection;
-use crate::decide::options::parameter::{Range, three_digits};
-use crate::format::error::ScenarioError;
-use crate::format::validated::{ValidScenario, erased};
-use crate::resolve::load;
-use crate::runner::replay::command;
+use crate::bisection;
+use crate::options::parameter::{Range, three_digits};
 use setup::Setup;
-
 pub use stability_map::{Column, Region, StabilityMap, Threshold};
 
 /// A parameter value, as a number and as text in scenario syntax.
@@ -60,7 +59,6 @@ struct Bracket {
 
 /// The settings of a scenario that a search ran.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Probe {
     /// The load, the trigger's size and its duration, as `path=value`. Without the trigger, the duration is 0.
     pub settings: Vec<String>,
@@ -212,7 +210,7 @@ impl<'a, 'b> Search<'a, 'b> {
         if let Some(duration) = duration {
             overrides.push(format!(
                 "{}={}",
-                crate::catalog::field_paths::standard(&self.setup.duration_path),
+                scenarios::catalog::field_paths::standard(&self.setup.duration_path),
                 self.setup.duration.text(duration)
             ));
         }

@@ -3,19 +3,20 @@
 
 use std::ops::Range as Seeds;
 
-use checks::__private::metric::{Kind, kind};
-use sim_core::__private::Trigger;
+use checks::metric::declaration::Kind;
+use checks::metric::kind;
+use scenarios::campaigns::LoggedSummary;
+use scenarios::format::error::ScenarioError;
+use scenarios::format::schema::Scenario;
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
+use scenarios::syntax::nearest;
+use sim_core::faults::Trigger;
 use sim_core::{Distribution, Load, SimDuration};
 
 use super::Value;
-use crate::campaigns::LoggedSummary;
-use crate::decide::options::goal::Requirement;
-use crate::decide::options::parameter::{Parameter, Range, Unit, Values};
-use crate::format::error::ScenarioError;
-use crate::format::schema::Scenario;
-use crate::format::validated::ValidScenario;
-use crate::resolve::load;
-use crate::syntax::nearest;
+use crate::options::goal::Requirement;
+use crate::options::parameter::{Parameter, Range, Unit, Values};
 
 /// User options for a metastability search. Omitted options are derived from the scenario.
 #[derive(Clone, Debug, Default)]
@@ -117,7 +118,7 @@ impl Setup {
                     "the trigger starts at {at} and all faults heal at {}, so it lasts at most {}; raise run.duration or shorten {}",
                     base.run.duration,
                     SimDuration::from_ns_f64(max_duration),
-                    crate::catalog::field_paths::standard(&duration.path)
+                    scenarios::catalog::field_paths::standard(&duration.path)
                 ));
             }
         }
@@ -190,7 +191,7 @@ impl Setup {
 /// Rejects a list of non-numeric sizes or loads, which cannot be ordered.
 fn require_numeric(asked: &Parameter) -> Result<(), ScenarioError> {
     match &asked.values {
-        Values::List(list) if crate::decide::sweep::design::numbers(list).is_none() => {
+        Values::List(list) if crate::sweep::design::numbers(list).is_none() => {
             refuse(format!("{}: --size and --load require numbers, as in 50/s..400/s:8 or 2,4,8", asked.path))
         }
         _ => Ok(()),
@@ -201,7 +202,7 @@ fn values(parameter: Parameter) -> (String, Vec<Value>) {
     let all = match &parameter.values {
         Values::Range(range) => range.grid(),
         Values::List(list) => {
-            let numbers = crate::decide::sweep::design::numbers(list);
+            let numbers = crate::sweep::design::numbers(list);
             let number = |i: usize| numbers.as_ref().map_or(i as f64, |numbers| numbers[i]);
             list.iter().enumerate().map(|(i, value)| (number(i), value.clone())).collect::<Vec<_>>()
         }

@@ -4,12 +4,12 @@
 //! For each load, the sizes already tried give a lower and an upper bound, and bisection with the longest duration
 //! narrows them. Sizes given as a list of values are not bisected.
 
+use scenarios::format::error::ScenarioError;
 use serde::Serialize;
 
 use super::setup::Setup;
 use super::{Bracket, GridPoint, MAJORITY, Search, Value};
-use crate::decide::bisection;
-use crate::format::error::ScenarioError;
+use crate::bisection;
 
 /// Bounds on the smallest trigger size that prevents recovery at one load, using the longest duration tried.
 #[derive(Clone, Debug, PartialEq, Serialize)]

@@ -1,13 +1,13 @@
 //! Results of a metastability search: trigger thresholds by load and size, the classification of each load, and summary
 //! sentences.
 
+use scenarios::format::build_id::VERSION;
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
 use super::setup::Setup;
 use super::size::SizeThreshold;
 use super::{Bracket, MAJORITY, Value};
-use crate::format::build_id::VERSION;
 
 /// Classification of a load level by how the system responds to triggers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -277,8 +277,8 @@ impl StabilityMap {
 #[cfg(test)]
 mod tests {
     use super::{Region, Threshold, map};
-    use crate::decide::metastable::setup::{SearchOptions, Setup};
-    use crate::decide::metastable::{Bracket, GridPoint, MAJORITY};
+    use crate::metastable::setup::{SearchOptions, Setup};
+    use crate::metastable::{Bracket, GridPoint, MAJORITY};
 
     fn wanted() -> SearchOptions {
         SearchOptions { duration: None, size: None, load: None, recovered: None }

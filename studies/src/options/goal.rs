@@ -2,12 +2,13 @@
 
 use std::str::FromStr;
 
-use checks::__private::metric::is_known;
-use checks::__private::{Better, better, metric};
+use checks::metric::descriptor::Better;
+use checks::metric::direction::better;
+use checks::metric::{self, declaration, is_known};
+use scenarios::syntax::nearest;
 use serde::{Deserialize, Serialize};
 
 use super::parameter::{Unit, quantity};
-use crate::syntax::nearest;
 
 /// A metric to minimize or maximize.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -154,7 +155,7 @@ impl Requirement {
 /// it in its name, where that of a rate, as in `orders_per_s`, does not count.
 fn unit_ns(metric: &str) -> Option<f64> {
     if let Some(unit) = metric::unit(metric) {
-        return matches!(unit, metric::Unit::Milliseconds(_)).then_some(1e6);
+        return matches!(unit, declaration::Unit::Milliseconds(_)).then_some(1e6);
     }
     let parts: Vec<&str> = metric.split('_').collect();
     let has = |unit: &str| (0..parts.len()).any(|i| parts[i] == unit && (i == 0 || parts[i - 1] != "per"));

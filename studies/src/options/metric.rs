@@ -3,7 +3,8 @@
 use std::convert::Infallible;
 use std::str::FromStr;
 
-use checks::__private::{Better, better};
+use checks::metric::descriptor::Better;
+use checks::metric::direction::better;
 
 /// A metric and the direction in which it improves. A `least:` or `most:` prefix overrides the built-in direction.
 #[derive(Clone, Debug, PartialEq, Eq)]

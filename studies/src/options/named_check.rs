@@ -1,13 +1,12 @@
 //! Reads the name of a check, in place of a metric, as the check's failure rate.
 
-use checks::__private::FailureRate;
-use checks::__private::metric::is_known;
+use checks::metric::failure_rate::FailureRate;
+use checks::metric::is_known;
+use scenarios::format::schema::{CheckSpec, Scenario};
+use scenarios::format::validated::erased;
+use scenarios::syntax::read_node;
+use scenarios::syntax::write::tree;
 use sim_core::Describe as _;
-
-use crate::format::schema::{CheckSpec, Scenario};
-use crate::format::validated::erased;
-use crate::syntax::read_node;
-use crate::syntax::write::tree;
 
 /// A check that the user has named.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,8 +2,8 @@
 
 use std::str::FromStr;
 
-use sim_core::__private::trimmed;
 use sim_core::SimDuration;
+use sim_core::types::number::trimmed;
 
 use super::vary::Vary;
 

@@ -3,9 +3,10 @@
 
 use std::ops::Range;
 
-use checks::__private::Difference;
-use checks::Summary;
+use checks::stats::paired::Difference;
+use checks::stats::summary::Summary;
 use indexmap::IndexMap;
+use scenarios::format::build_id::VERSION;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
@@ -13,13 +14,12 @@ use super::Plan;
 use super::conclusions::conclude;
 pub use super::sensitivity::Sensitivity;
 use super::sensitivity::sensitivity;
-use crate::decide::compare::comparison::{is_sound, summary_json};
-use crate::decide::compare::undone::{Undone, may_win};
-use crate::decide::compare::{RunKey, RunSummary, RunTable};
-use crate::decide::harm::shortfall::{Field, Shortfalls};
-use crate::decide::intervals;
-use crate::decide::options::goal::{Objective, Requirement};
-use crate::format::build_id::VERSION;
+use crate::compare::comparison::{is_sound, summary_json};
+use crate::compare::undone::{Undone, may_win};
+use crate::compare::{RunKey, RunSummary, RunTable};
+use crate::harm::shortfall::{Field, Shortfalls};
+use crate::intervals;
+use crate::options::goal::{Objective, Requirement};
 
 /// The results of a sweep.
 #[derive(Clone, Debug)]
@@ -69,7 +69,7 @@ fn summaries<S: Serializer>(metrics: &IndexMap<String, Summary>, serializer: S) 
 
 fn mean(known: &RunTable, seeds: &Range<u64>, candidate: usize, metric: &str) -> Option<f64> {
     let values = values(known, seeds, candidate, metric);
-    (!values.is_empty()).then(|| checks::__private::mean_variance(&values).0)
+    (!values.is_empty()).then(|| checks::stats::mean_variance(&values).0)
 }
 
 /// Returns a candidate's values of a metric, skipping seeds that lack it.

@@ -1,17 +1,17 @@
 //! Summarizes a sweep in sentences.
 
-use checks::__private::Better;
-use checks::Summary;
-use sim_core::__private::{difference_with_interval, rounded_to};
+use checks::metric::descriptor::Better;
+use checks::stats::summary::Summary;
+use sim_core::types::number::{difference_with_interval, rounded_to};
 
 use super::analyze::{PointResult, Sweep, eligible};
 use super::{Plan, sensitivity};
-use crate::decide::compare::undone::{Undone, failures_beside, none_may_win};
-use crate::decide::compare::{RunTable, dominance};
-use crate::decide::harm::is_within_margin;
-use crate::decide::harm::shortfall::Shortfalls;
-use crate::decide::intervals;
-use crate::decide::options::goal::{Objective, Requirement};
+use crate::compare::undone::{Undone, failures_beside, none_may_win};
+use crate::compare::{RunTable, dominance};
+use crate::harm::is_within_margin;
+use crate::harm::shortfall::Shortfalls;
+use crate::intervals;
+use crate::options::goal::{Objective, Requirement};
 
 /// Returns the summary sentences: the recommended point or why there is none, with caveats and sensitivities.
 pub(super) fn conclude(

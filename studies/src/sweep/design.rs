@@ -4,14 +4,14 @@
 //! are points, and each stratum is used once. Each parameter shuffles its strata with a random stream keyed by its
 //! path, so adding a parameter does not change the others' values.
 
-use sim_core::__private::content_hash;
+use scenarios::campaigns::Candidate;
+use scenarios::format::error::ScenarioError;
+use scenarios::resolve::load;
 use sim_core::Rng;
+use sim_core::env::fingerprint::content_hash;
 
-use crate::campaigns::Candidate;
-use crate::decide::compare::grid::{CANDIDATES_MAX, label_of, validate_varied};
-use crate::decide::options::parameter::{Parameter, Values, quantity};
-use crate::format::error::ScenarioError;
-use crate::resolve::load;
+use crate::compare::grid::{CANDIDATES_MAX, label_of, validate_varied};
+use crate::options::parameter::{Parameter, Values, quantity};
 
 /// A point in the parameter space, with one value per parameter.
 #[derive(Clone, Debug, PartialEq)]
@@ -143,7 +143,7 @@ pub fn candidates(
 #[cfg(test)]
 mod tests {
     use super::{grid, latin};
-    use crate::decide::options::parameter::Parameter;
+    use crate::options::parameter::Parameter;
 
     fn parameters(texts: &[&str]) -> Vec<Parameter> {
         texts.iter().map(|text| text.parse().expect("sound")).collect()

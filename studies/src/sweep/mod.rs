@@ -6,29 +6,28 @@
 //! With successive halving (Karnin, Koren and Somekh 2013; Jamieson and Talwalkar 2016), every point first runs on a
 //! few seeds. The better half continues with twice as many seeds, until one point is left.
 
-pub(crate) mod analyze;
+pub mod analyze;
 mod conclusions;
 pub(crate) mod design;
 mod sensitivity;
-pub(crate) mod threshold;
+pub mod threshold;
 
 use std::ops::Range;
 
-use checks::__private::metric;
+use checks::metric;
+use scenarios::campaigns::run_summary::{AVAILABILITY, ERROR_RATE};
+use scenarios::campaigns::seeds::{SeedShard, Seeds};
+use scenarios::campaigns::{Campaign, Candidate, RunTable};
+use scenarios::format::error::ScenarioError;
 use serde::{Deserialize, Serialize};
 
-use crate::campaigns::run_summary::{AVAILABILITY, ERROR_RATE};
-use crate::campaigns::seeds::{SeedShard, Seeds};
-use crate::campaigns::{Campaign, Candidate, RunTable};
-use crate::decide::compare::grid::validate_varied;
-use crate::decide::compare::validate_metrics::check_metrics;
-use crate::decide::compare::variants;
-use crate::decide::options::goal::{Objective, Requirement};
-use crate::decide::options::parameter::Parameter;
-use crate::format::error::ScenarioError;
-use design::Point;
-
+use crate::compare::grid::validate_varied;
+use crate::compare::validate_metrics::check_metrics;
+use crate::compare::variants;
+use crate::options::goal::{Objective, Requirement};
+use crate::options::parameter::Parameter;
 pub use analyze::Sweep;
+use design::Point;
 
 /// A sweep's options as the user gave them, in the form that a shard's manifest stores.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

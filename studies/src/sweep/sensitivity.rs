@@ -1,12 +1,15 @@
 //! How strongly a metric depends on each parameter of a sweep, beside the noise between seeds.
 
-use checks::__private::{LEVEL, f_test, first_order, mean_variance, regression};
+use checks::stats::mean_variance;
+use checks::stats::paired::LEVEL;
+use checks::stats::sensitivity::{first_order, regression};
+use checks::stats::t_distribution::f_test;
+use scenarios::campaigns::RunTable;
 use serde::Serialize;
 
 use super::Plan;
 use super::design::numbers;
-use crate::campaigns::RunTable;
-use crate::decide::options::parameter::Values;
+use crate::options::parameter::Values;
 
 /// How strongly a metric depends on each parameter. All fractions are of the variance between all runs.
 #[derive(Clone, Debug, Serialize)]

@@ -3,16 +3,16 @@
 //! A point fails if any of its seeds does. The search starts from the grid, once for each combination of the other
 //! parameters. Each value that it tries becomes a point of the sweep.
 
-use checks::__private::FailureRate;
+use checks::metric::failure_rate::FailureRate;
 use indexmap::IndexMap;
+use scenarios::campaigns::failures::Failures;
+use scenarios::campaigns::{Campaign, RunTable};
+use scenarios::format::error::ScenarioError;
 
 use super::design::{self, numbers};
 use super::{Plan, refuse};
-use crate::campaigns::failures::Failures;
-use crate::campaigns::{Campaign, RunTable};
-use crate::decide::bisection::{self, Bracket};
-use crate::decide::options::parameter::{Parameter, Range, Unit, Values, quantity};
-use crate::format::error::ScenarioError;
+use crate::bisection::{self, Bracket};
+use crate::options::parameter::{Parameter, Range, Unit, Values, quantity};
 
 /// The result of a search, as indexes of points. A side is `None` if no value is on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

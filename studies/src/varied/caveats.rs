@@ -2,19 +2,20 @@
 
 use std::collections::BTreeMap;
 
-use checks::__private::metric::{Kind, is_latency, kind};
+use checks::metric::declaration::Kind;
+use checks::metric::{is_latency, kind};
 use indexmap::IndexSet;
+use scenarios::campaigns::caveat_tally::CaveatTally;
+use scenarios::campaigns::run_summary::LoggedSummary;
+use scenarios::campaigns::{Candidate, RunKey, RunTable};
+use scenarios::catalog::field_paths::{outline, standard};
+use scenarios::format::validated::ValidScenario;
+use scenarios::format::warnings::{self, Warning};
+use scenarios::runner::caveats::Caveat;
+use scenarios::syntax::path_steps;
 use sim_core::{Distribution, ProcessorConfig, SimDuration};
 
 use super::{Setting, varied};
-use crate::campaigns::caveat_tally::CaveatTally;
-use crate::campaigns::run_summary::LoggedSummary;
-use crate::campaigns::{Candidate, RunKey, RunTable};
-use crate::catalog::field_paths::{outline, standard};
-use crate::format::validated::ValidScenario;
-use crate::format::warnings::{self, Warning};
-use crate::runner::caveats::Caveat;
-use crate::syntax::path_steps;
 
 #[must_use]
 pub fn of_study(candidates: &[Candidate], metrics: &[String], runs: &RunTable) -> CaveatTally {

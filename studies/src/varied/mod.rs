@@ -1,14 +1,13 @@
 //! The settings in which the candidates of a study differ, and their values as numbers.
 
-pub(crate) mod caveats;
+pub mod caveats;
 
 use indexmap::IndexMap;
-use sim_core::__private::Bandwidth;
+use scenarios::campaigns::Candidate;
+use scenarios::catalog::field_paths::{self, standard};
+use scenarios::format::validated::ValidScenario;
+use sim_core::types::units::Bandwidth;
 use sim_core::{Bytes, Rate, Ratio, SimDuration};
-
-use crate::campaigns::Candidate;
-use crate::catalog::field_paths::{self, standard};
-use crate::format::validated::ValidScenario;
 
 /// A setting with its value for each candidate, as `--set` takes them.
 #[derive(Clone, Debug)]

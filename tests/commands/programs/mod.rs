@@ -63,9 +63,8 @@ impl Project {
 
 /// Returns whether the supervisor works here, and says so if a test is skipped.
 pub fn has_virtual_time() -> bool {
-    let program =
-        scenarios::programs::Program::new(String::new(), scenarios::programs::MaelstromWorkload::Echo);
-    let reason = models::__private::External::unrepeatable(&program);
+    let program = programs::config::Program::new(String::new(), programs::workload::MaelstromWorkload::Echo);
+    let reason = models::interface::external::External::unrepeatable(&program);
     reason.inspect(|reason| skip::without("virtual-time", reason)).is_none()
 }
 

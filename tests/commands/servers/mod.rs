@@ -14,7 +14,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-use scenarios::__private::library;
+use scenarios::format::library;
 
 use super::programs::has_virtual_time;
 use crate::common::{code, err, folder, json, out, skip, squall};

@@ -1,6 +1,6 @@
 //! Tests short names, and the caveats about varied settings.
 
-use scenarios::__private::load;
+use scenarios::resolve::load;
 
 use super::{document, read, run, text, text_in};
 use crate::common::{code, err, folder, out};

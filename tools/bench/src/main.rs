@@ -30,7 +30,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Parser;
-use sim_core::__private::LinkRngScope;
+use sim_core::env::network::LinkRngScope;
 
 use bare::queues::{Calendar, Heap, Radix};
 use binary::Binary;

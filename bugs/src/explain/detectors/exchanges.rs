@@ -2,15 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::__private::FxIndexMap;
+use sim_core::collections::FxIndexMap;
 use sim_core::{Call, Entry, Time};
 
-use crate::explain::explanation::candidate::{Candidate, Rank};
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::{Exchange, Served};
-use crate::explain::explanation::index::{Event, Index, Line, Lines, Parties};
-use crate::explain::explanation::trail::Trail;
-use crate::explain::explanation::trials::Experiment;
+use crate::explain::candidate::{Candidate, Rank};
+use crate::explain::case::Case;
+use crate::explain::findings::{Exchange, Served};
+use crate::explain::index::{Event, Index, Line, Lines, Parties};
+use crate::explain::trail::Trail;
+use crate::explain::trials::Experiment;
 
 /// Maximum number of a server's log lines in the finding on one operation.
 const LOGS_MAX: usize = 2;

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use crate::explain::explanation::candidate::{Candidate, Rank};
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::Report;
-use crate::explain::explanation::index::{Line, Lines, grouped};
-use crate::explain::explanation::trials::{Edit, Experiment};
+use crate::explain::candidate::{Candidate, Rank};
+use crate::explain::case::Case;
+use crate::explain::findings::Report;
+use crate::explain::index::{Line, Lines, grouped};
+use crate::explain::trials::{Edit, Experiment};
 
 /// Maximum number of kinds of action in a story.
 const ACTIONS_MAX: usize = 4;

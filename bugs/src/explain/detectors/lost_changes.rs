@@ -1,10 +1,10 @@
 //! The changes that a power loss took from the files of a server or an async node, and the file systems on which that does harm.
 
-use crate::explain::explanation::candidate::{Candidate, Rank};
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::Crash;
-use crate::explain::explanation::index::{Event, Line, Lines, grouped};
-use crate::explain::explanation::trials::{Crashes, Edit, Experiment, Softer};
+use crate::explain::candidate::{Candidate, Rank};
+use crate::explain::case::Case;
+use crate::explain::findings::Crash;
+use crate::explain::index::{Event, Line, Lines, grouped};
+use crate::explain::trials::{Crashes, Edit, Experiment, Softer};
 
 /// Maximum number of power losses to test.
 const TESTED_MAX: usize = 3;

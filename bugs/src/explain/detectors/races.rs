@@ -1,13 +1,13 @@
 //! Races within an async node: the delays that a failure needs, updates of a file that overlap, and an early request.
 
-use sim_core::__private::TaskEvent;
+use sim_core::nodes::tasks::TaskEvent;
 
-use crate::explain::explanation::candidate::{Candidate, Rank};
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::Race;
-use crate::explain::explanation::index::{Event, Line, TaskLine};
-use crate::explain::explanation::subject::Symptom;
-use crate::explain::explanation::trials::{Edit, Experiment, SETTLING};
+use crate::explain::candidate::{Candidate, Rank};
+use crate::explain::case::Case;
+use crate::explain::findings::Race;
+use crate::explain::index::{Event, Line, TaskLine};
+use crate::explain::subject::Symptom;
+use crate::explain::trials::{Edit, Experiment, SETTLING};
 
 /// Number of a run's last file calls in which to look for an overlap.
 const CALLS_MAX: usize = 200;

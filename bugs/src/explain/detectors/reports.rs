@@ -3,14 +3,14 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use models::__private::Logged;
+use models::interface::exchanges::Logged;
 use sim_core::{Time, Value};
 
-use crate::explain::explanation::candidate::{Candidate, Rank};
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::Report;
-use crate::explain::explanation::index::{Event, Line, Lines, Party, first_to_each, grouped};
-use crate::explain::explanation::trail::Trail;
+use crate::explain::candidate::{Candidate, Rank};
+use crate::explain::case::Case;
+use crate::explain::findings::Report;
+use crate::explain::index::{Event, Line, Lines, Party, first_to_each, grouped};
+use crate::explain::trail::Trail;
 
 /// Maximum number of an example's messages that a story lists.
 const MESSAGES_MAX: usize = 4;

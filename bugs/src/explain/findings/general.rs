@@ -1,9 +1,9 @@
 //! The findings that any story may have.
 
-use sim_core::__private::TaskName;
 use sim_core::Value;
+use sim_core::nodes::tasks::TaskName;
 
-use crate::explain::explanation::index::{Line, Lines, Service};
+use crate::explain::index::{Line, Lines, Service};
 
 /// One event, or a series of equal ones.
 pub enum Report<'a> {

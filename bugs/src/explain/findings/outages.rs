@@ -1,9 +1,9 @@
 //! The findings on failures of a whole run: outages, slow operations, unstable leaders, replicas that differ, and metrics.
 
-use sim_core::__private::Field;
+use sim_core::observers::recording::Field;
 use sim_core::{Key, SimDuration, Time};
 
-use crate::explain::explanation::index::{Line, Lines, Parties, Party, Probe};
+use crate::explain::index::{Line, Lines, Parties, Party, Probe};
 
 /// Where operations fail.
 pub enum Failing<'a> {

@@ -2,8 +2,8 @@
 
 use sim_core::Value;
 
-use crate::explain::explanation::index::{Belief, Index, Line, Lines, Parties, StateChange};
-use crate::explain::explanation::trail::Trail;
+use crate::explain::index::{Belief, Index, Line, Lines, Parties, StateChange};
+use crate::explain::trail::Trail;
 
 /// What a crash or a pause does to a node.
 pub enum Crash<'a> {

@@ -1,8 +1,8 @@
 //! The findings on the value of one operation.
 
-use sim_core::__private::Field;
+use sim_core::observers::recording::Field;
 
-use crate::explain::explanation::index::{Line, Lines, Parties};
+use crate::explain::index::{Line, Lines, Parties};
 
 /// Where an acknowledged value is lost.
 pub enum Lost<'a> {

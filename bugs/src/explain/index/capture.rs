@@ -5,20 +5,25 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::rc::Rc;
 
-use models::__private::{Exchanges, Turn};
-use sim_core::__private::observer::stop;
-use sim_core::__private::{
-    AnyMessage, AnyNode, AnyTimer, CausalLink, Effect, EngineNode, FxIndexMap, MachineEvent, NodeInput,
-    Record, SimEvent, Step, TraceLine, content_hash, humanize,
-};
+use models::interface::exchanges::{Exchanges, Turn};
+use scenarios::format::schema::Scenario;
+use scenarios::runner::driver::{drive_until_panic, named_trace};
+use sim_core::collections::FxIndexMap;
+use sim_core::engine::nodes::any_node::{AnyMessage, AnyNode, AnyTimer};
+use sim_core::engine::nodes::dispatch::{EngineNode, NodeInput};
+use sim_core::engine::observer::{CausalLink, SimEvent, Step, stop};
+use sim_core::env::fingerprint::content_hash;
+use sim_core::nodes::Effect;
+use sim_core::nodes::machine::MachineEvent;
+use sim_core::observers::trace::TraceLine;
+use sim_core::records::Record;
+use sim_core::records::debug_format::humanize;
 use sim_core::{
     Disk, Entry, Fingerprint, Observer, PayloadItem, Peer, Reply, RequestId, Time, Value, Violation,
 };
 
 use super::{Event, Index, Line, Party, States};
-use crate::explain::explanation::subject::Subject;
-use crate::format::schema::Scenario;
-use crate::runner::driver::{drive_until_panic, named_trace};
+use crate::explain::subject::Subject;
 
 /// Of a run with more events, the index covers a part that has about this many.
 const EVENTS_MAX: u64 = 500_000;
@@ -315,12 +320,7 @@ impl Capture<'_, '_> {
 }
 
 impl Observer<AnyNode> for Capture<'_, '_> {
-    fn on_engine_event(
-        &mut self,
-        at: Time,
-        _: Fingerprint,
-        event: &SimEvent<'_, AnyNode>,
-    ) -> ControlFlow<Violation> {
+    fn before(&mut self, at: Time, _: Fingerprint, event: &SimEvent<'_, AnyNode>) -> ControlFlow<Violation> {
         self.seen.lines += 1;
         let head = self.event_head(at, event);
         self.emitted.take().into_iter().for_each(|line| self.push(line, head));
@@ -328,7 +328,7 @@ impl Observer<AnyNode> for Capture<'_, '_> {
         if self.has_stopped() { stop(at) } else { ControlFlow::Continue(()) }
     }
 
-    fn on_engine_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
         if let Some(handler) = self.index.lines.last_mut() {
             if let Event::Request { clock_error_ns, .. } = &mut handler.event {
                 *clock_error_ns = step.states.clock(step.node).wall(step.at).0.wrapping_sub(step.at.0) as i64;

@@ -1,7 +1,8 @@
 //! The injections of a run, by their indexes in its record.
 
-use sim_core::__private::{Change, Fault};
 use sim_core::Time;
+use sim_core::faults::Fault;
+use sim_core::faults::intervention::Change;
 
 use super::{Event, Index, Line};
 

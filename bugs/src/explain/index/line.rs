@@ -6,7 +6,10 @@ use std::hash::Hash;
 use std::mem::{Discriminant, discriminant};
 use std::rc::Rc;
 
-use sim_core::__private::{DropReason, FxIndexMap, ProcessEvent, Status};
+use sim_core::collections::FxIndexMap;
+use sim_core::env::network::DropReason;
+use sim_core::nodes::Status;
+use sim_core::records::ProcessEvent;
 use sim_core::{Peer, RoleClass, SimDuration, SyncResult, Time};
 
 /// A node, a client or the engine.

@@ -13,12 +13,16 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::rc::Rc;
 
-use checks::__private::select_percentile;
-use models::__private::Logged;
-use sim_core::__private::{FxIndexMap, ProcessEvent, Record, Status, TaskEvent, TaskName, TraceLine};
+use checks::stats::summary::select_percentile;
+use models::interface::exchanges::Logged;
+use scenarios::format::schema::Scenario;
+use sim_core::collections::FxIndexMap;
+use sim_core::nodes::Status;
+use sim_core::nodes::tasks::{TaskEvent, TaskName};
+use sim_core::observers::trace::TraceLine;
+use sim_core::records::{ProcessEvent, Record};
 use sim_core::{SimDuration, Terminology, Time, Value};
 
-use crate::format::schema::Scenario;
 use answers::Habits;
 pub use faults::is_crash;
 pub use line::{Event, Hop, Line, Lines, Parties, Party, ends, first_to_each, grouped, largest, peers, whos};

@@ -3,15 +3,16 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use models::__private::Wait;
-use models::StateView;
-use sim_core::__private::{AnyNode, Field, StateSnapshot};
+use models::interface::StateView;
+use models::interface::exchanges::Wait;
+use scenarios::format::schema::Scenario;
+use scenarios::runner::driver::drive_to_panic;
+use sim_core::engine::nodes::any_node::AnyNode;
+use sim_core::observers::recording::{Field, StateSnapshot};
 use sim_core::{Peer, Time};
 
 use super::{Event, Index, Line, Party};
-use crate::explain::explanation::subject::{Subject, Symptom};
-use crate::format::schema::Scenario;
-use crate::runner::driver::drive_to_panic;
+use crate::explain::subject::{Subject, Symptom};
 
 /// Maximum number of changes. The oldest are discarded.
 const KEPT_MAX: usize = 100_000;

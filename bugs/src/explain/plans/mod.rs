@@ -5,7 +5,7 @@ mod outages;
 mod safety;
 mod values;
 
-use checks::__private::findings::Kind;
+use checks::findings::Kind;
 use sim_core::Time;
 
 use super::candidate::{Candidate, Rank};

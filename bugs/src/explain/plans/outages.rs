@@ -2,22 +2,22 @@
 
 use std::collections::BTreeSet;
 
-use checks::__private::findings::Kind;
+use checks::findings::Kind;
 use sim_core::{Measure, Peer, Time};
 
 use super::actions;
-use crate::explain::explanation::candidate::{Candidate, Rank};
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::detectors::outages::failures::{Healthy, Mode};
-use crate::explain::explanation::detectors::outages::{
-    depositions, failures, hot_keys, leadership, replicas, traffic, trends, waits,
+use crate::explain::candidate::{Candidate, Rank};
+use crate::explain::case::Case;
+use crate::explain::detectors::outages::failures::{self, Healthy, Mode};
+use crate::explain::detectors::outages::{
+    depositions, hot_keys, leadership, replicas, traffic, trends, waits,
 };
-use crate::explain::explanation::detectors::reports;
-use crate::explain::explanation::detectors::safety::entries;
-use crate::explain::explanation::findings::{Leadership, Report};
-use crate::explain::explanation::index::{Line, Parties, whos};
-use crate::explain::explanation::story::Story;
-use crate::explain::explanation::trail::Trail;
+use crate::explain::detectors::reports;
+use crate::explain::detectors::safety::entries;
+use crate::explain::findings::{Leadership, Report};
+use crate::explain::index::{Line, Parties, whos};
+use crate::explain::story::Story;
+use crate::explain::trail::Trail;
 
 pub fn failed_operations<'a>(case: &Case<'a>, story: &mut Story<'a>) {
     let healthy = Healthy::of(case.run);

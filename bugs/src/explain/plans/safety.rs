@@ -1,17 +1,17 @@
 //! The plan for contradictory replies, a violated invariant or a panic.
 
-use checks::__private::findings::Kind;
+use checks::findings::Kind;
 
-use crate::explain::explanation::candidate::{Candidate, Rank};
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::detectors::safety::handover::Replication;
-use crate::explain::explanation::detectors::safety::{
-    disturbances, elements, entries, forgetting, handover, messages, missed_write, operations, passes, roles,
-    stored, unsynced, violation,
+use crate::explain::candidate::{Candidate, Rank};
+use crate::explain::case::Case;
+use crate::explain::detectors::safety::handover::{self, Replication};
+use crate::explain::detectors::safety::{
+    disturbances, elements, entries, forgetting, messages, missed_write, operations, passes, roles, stored,
+    unsynced, violation,
 };
-use crate::explain::explanation::detectors::{exchanges, reports};
-use crate::explain::explanation::story::Story;
-use crate::explain::explanation::subject::Symptom;
+use crate::explain::detectors::{exchanges, reports};
+use crate::explain::story::Story;
+use crate::explain::subject::Symptom;
 
 /// The kinds of cause that name a mechanism, such as a lost sync.
 const MECHANISMS: [Kind; 8] = [

@@ -1,19 +1,19 @@
 //! The plans for a value that is lost, repeated, reordered or late.
 
-use checks::__private::findings::Kind;
+use checks::findings::Kind;
 
 use super::{actions, outages};
-use crate::explain::explanation::candidate::{Candidate, Rank};
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::detectors::outages::waits;
-use crate::explain::explanation::detectors::reports;
-use crate::explain::explanation::detectors::values::journey::Journey;
-use crate::explain::explanation::detectors::values::routes::Route;
-use crate::explain::explanation::detectors::values::{lost, repeated, slow};
-use crate::explain::explanation::findings::Lost;
-use crate::explain::explanation::index::{Line, Parties};
-use crate::explain::explanation::story::Story;
-use crate::explain::explanation::trail::Trail;
+use crate::explain::candidate::{Candidate, Rank};
+use crate::explain::case::Case;
+use crate::explain::detectors::outages::waits;
+use crate::explain::detectors::reports;
+use crate::explain::detectors::values::journey::Journey;
+use crate::explain::detectors::values::routes::Route;
+use crate::explain::detectors::values::{lost, repeated, slow};
+use crate::explain::findings::Lost;
+use crate::explain::index::{Line, Parties};
+use crate::explain::story::Story;
+use crate::explain::trail::Trail;
 
 /// Maximum number of a value's hops that a story lists.
 const HOPS_MAX: usize = 5;

@@ -5,14 +5,14 @@
 //! If it has no effect on the failure's rate, the runs on both sides are alike, and at any rate they come out that way in
 //! fewer than 2% of the trials.
 
+use scenarios::format::schema::Scenario;
 use serde::Serialize;
-use sim_core::__private::{Change, Entity};
+use sim_core::faults::intervention::{Change, Entity};
 use sim_core::{SimDuration, Time};
 
 use super::edits::Pair;
 use super::failure::TrialResult;
 use super::runner::Runner;
-use crate::format::schema::Scenario;
 
 /// The unchanged run must fail this often, or once less if it has never passed.
 const FAILURES: u64 = 4;

@@ -1,10 +1,10 @@
 //! Finds the few delays of async tasks that a failure needs.
 
-use sim_core::__private::{TaskDelay, TaskEvent};
+use sim_core::nodes::tasks::{TaskDelay, TaskEvent};
 
 use super::failure::TrialResult;
 use super::runner::Runner;
-use crate::search::shrink::task_order::with_delays;
+use crate::shrink::task_order::with_delays;
 
 /// Maximum number of runs of the search.
 const RUNS_MAX: usize = 60;

@@ -1,16 +1,18 @@
 //! The changes that a trial can make to the failing scenario.
 
-use sim_core::__private::{Change, Entity, Fault, PlannedFault, TaskDelay};
+use scenarios::format::schema::Scenario;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::links::with_links;
+use sim_core::faults::intervention::{Change, Entity};
+use sim_core::faults::{Fault, PlannedFault};
+use sim_core::nodes::tasks::TaskDelay;
 use sim_core::{ClockConfig, Crash, Load, Peer, Ratio, SimDuration, Target, Time};
 
 use super::runner::Runner;
 use super::settings::SettingEdit;
-use crate::explain::explanation::index::{Event, Index, Line, is_crash};
-use crate::format::schema::Scenario;
-use crate::format::validated::ValidScenario;
-use crate::runner::links::with_links;
-use crate::search::shrink::materialize::{injected_fault, pin_ids};
-use crate::search::shrink::task_order::with_delays;
+use crate::explain::index::{Event, Index, Line, is_crash};
+use crate::shrink::materialize::{injected_fault, pin_ids};
+use crate::shrink::task_order::with_delays;
 
 /// A trial gives a node this much more time to settle into its role.
 pub const SETTLING: SimDuration = SimDuration::ms(100);

@@ -3,7 +3,7 @@
 use super::edits::{Crashes, Edit, Softer};
 use super::failure::TrialResult;
 use super::{Trials, delays, settings};
-use crate::explain::explanation::index::{Party, is_crash};
+use crate::explain::index::{Party, is_crash};
 
 pub enum Experiment<'a> {
     /// One trial.

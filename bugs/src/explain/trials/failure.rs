@@ -1,14 +1,13 @@
 //! The identity of a failure, which decides whether another run has this very failure.
 
-use checks::__private::call_value;
+use checks::consistency::workloads::effects::call_value;
 use checks::verdict::Verdict;
+use scenarios::format::schema::Scenario;
+use scenarios::runner::Outcome;
+use scenarios::runner::verdicts::{CheckResult, run_checks};
 use serde::Serialize;
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{Answer, Call, Entry, Key, Reason, Time, Value};
-
-use crate::format::schema::Scenario;
-use crate::runner::Outcome;
-use crate::runner::verdicts::{CheckResult, run_checks};
 
 /// An anomaly that a check has found, on a key or an element if it concerns one.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -2,16 +2,17 @@
 
 use std::cell::OnceCell;
 
-use sim_core::__private::{FaultKind, Record};
+use scenarios::format::schema::Scenario;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::determinism::is_repeatable;
+use scenarios::runner::failure_predicate::validation_error;
+use scenarios::runner::{Outcome, attempt};
+use sim_core::faults::FaultKind;
+use sim_core::records::Record;
 
 use super::failure::{Failure, TrialResult};
-use crate::explain::explanation::index::Index;
-use crate::format::schema::Scenario;
-use crate::format::validated::ValidScenario;
-use crate::runner::determinism::is_repeatable;
-use crate::runner::failure_predicate::validation_error;
-use crate::runner::{Outcome, attempt};
-use crate::search::shrink::materialize::pin_ids;
+use crate::explain::index::Index;
+use crate::shrink::materialize::pin_ids;
 
 /// Number of events that cost as much as starting a process.
 const EVENTS_PER_PROCESS: u64 = 600;

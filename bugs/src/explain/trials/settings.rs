@@ -3,18 +3,18 @@
 
 use std::ops::Range;
 
-use sim_core::__private::Record;
+use scenarios::format::schema::Scenario;
+use scenarios::format::validated::ValidScenario;
+use scenarios::format::warnings;
+use scenarios::syntax::{Document, Kind, Node};
 use sim_core::Describe;
+use sim_core::records::Record;
 
 use super::Trials;
 use super::edits::Edit;
 use super::failure::TrialResult;
 use super::runner::Runner;
-use crate::explain::explanation::index::Party;
-use crate::format::schema::Scenario;
-use crate::format::validated::ValidScenario;
-use crate::format::warnings;
-use crate::syntax::{Document, Kind, Node};
+use crate::explain::index::Party;
 
 /// The factor by which a trial raises or lowers a number.
 const FACTOR: f64 = 8.0;

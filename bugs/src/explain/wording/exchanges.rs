@@ -1,14 +1,14 @@
 //! Words the messages by which a node serves operations.
 
-use checks::__private::findings::Kind;
+use checks::findings::Kind;
 use sim_core::SimDuration;
 
 use super::Sentence;
 use super::phrases::{at, call, counted, from_each, if_lost, kinds, names, outcome, quoted, replies, titled};
 use super::reports::remark;
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::{Exchange, Pass, Served};
-use crate::explain::explanation::index::{Index, Line, Lines, Service, peers};
+use crate::explain::case::Case;
+use crate::explain::findings::{Exchange, Pass, Served};
+use crate::explain::index::{Index, Line, Lines, Service, peers};
 
 /// Maximum number of characters for the messages of one operation, unless the two most telling have more.
 const TURNS_MAX: usize = 360;

@@ -9,7 +9,7 @@ mod safety;
 mod trials;
 mod values;
 
-use checks::__private::findings::Kind;
+use checks::findings::Kind;
 use sim_core::{Peer, Time};
 
 use super::case::Case;

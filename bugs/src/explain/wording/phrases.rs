@@ -3,14 +3,18 @@
 use std::borrow::Cow;
 use std::fmt::{self, Display};
 
-use checks::__private::{call_value, findings};
-use sim_core::__private::{DropReason, Field, ProcessEvent, duration, whole};
+use checks::consistency::workloads::effects::call_value;
+use checks::findings;
+use scenarios::format::escape::{shortened, visible};
+use sim_core::env::network::DropReason;
+use sim_core::observers::recording::Field;
+use sim_core::records::ProcessEvent;
+use sim_core::types::number::{duration, whole};
 use sim_core::{Call, SimDuration, Time, Value};
 
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::index::{Event, Index, Line, Parties, ends, grouped, peers};
-use crate::explain::explanation::trail::Trail;
-use crate::format::escape::{shortened, visible};
+use crate::explain::case::Case;
+use crate::explain::index::{Event, Index, Line, Parties, ends, grouped, peers};
+use crate::explain::trail::Trail;
 
 /// Maximum number of characters of a value, of a message, and of a log's line.
 const VALUE_MAX: usize = 80;
@@ -119,7 +123,7 @@ pub fn times(count: usize) -> String {
 }
 
 pub fn counted(count: usize, noun: &str) -> String {
-    sim_core::__private::counted(count as u64, noun)
+    sim_core::types::number::counted(count as u64, noun)
 }
 
 /// Returns `at 1.000 s`, or `12 times from 1.000 s to 2.000 s`.

@@ -1,14 +1,14 @@
 //! Words the races within an async node.
 
-use checks::__private::findings::Kind;
-use sim_core::__private::{TaskDelay, TaskEvent};
+use checks::findings::Kind;
+use sim_core::nodes::tasks::{TaskDelay, TaskEvent};
 
 use super::Sentence;
 use super::phrases::{at, gap, role, times};
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::Race;
-use crate::explain::explanation::index::{Index, Line};
-use crate::explain::explanation::trials::{Edit, Made};
+use crate::explain::case::Case;
+use crate::explain::findings::Race;
+use crate::explain::index::{Index, Line};
+use crate::explain::trials::{Edit, Made};
 
 /// Maximum number of delays to name.
 const NAMED_MAX: usize = 3;

@@ -1,16 +1,16 @@
 //! Words single events, and series of equal ones.
 
-use checks::__private::findings::{self, Kind};
-use models::__private::Logged;
+use checks::findings::{self, Kind};
+use models::interface::exchanges::Logged;
 
 use super::Sentence;
 use super::phrases::{
     at, call, counted, during, gap, glossed, goes_down, if_lost, names, noted, on, outcome, replies, they,
     titled, trigger,
 };
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::Report;
-use crate::explain::explanation::index::{Index, Line, peers, whos};
+use crate::explain::case::Case;
+use crate::explain::findings::Report;
+use crate::explain::index::{Index, Line, peers, whos};
 
 pub fn word(case: &Case<'_>, finding: &Report<'_>) -> Sentence {
     let run = case.run;

@@ -1,13 +1,13 @@
 //! Words the changes of trials, and their results.
 
-use checks::__private::findings;
-use sim_core::__private::Fault;
+use checks::findings;
+use sim_core::faults::Fault;
 
 use super::phrases::{at, span};
-use crate::explain::explanation::Trial;
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::index::Line;
-use crate::explain::explanation::trials::{
+use crate::explain::Trial;
+use crate::explain::case::Case;
+use crate::explain::index::Line;
+use crate::explain::trials::{
     Alteration, Crashes, Edit, Failure, Made, SETTLING, SettingEdit, Softer, TrialResult, Trials,
 };
 

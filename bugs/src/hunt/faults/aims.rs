@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::TriggerCondition;
+use sim_core::faults::TriggerCondition;
 use sim_core::{Rng, SimDuration};
 
-use crate::search::hunt::draws::{Weighted, duration, one_of};
-use crate::search::hunt::states::{Event, Watcher};
+use crate::hunt::draws::{Weighted, duration, one_of};
+use crate::hunt::states::{Event, Watcher};
 
 /// The events and timers of all runs so far.
 #[derive(Debug, Default)]
-pub(in crate::search::hunt) struct Aims {
+pub(in crate::hunt) struct Aims {
     events: BTreeMap<Event, Frequency>,
     /// For each role, the number of runs that ended with a node in it.
     final_roles: BTreeMap<&'static str, u64>,
@@ -29,7 +29,7 @@ struct Frequency {
 }
 
 impl Aims {
-    pub(in crate::search::hunt) fn observe(&mut self, run: &Watcher) {
+    pub(in crate::hunt) fn observe(&mut self, run: &Watcher) {
         self.timers |= run.timers;
         run.final_roles().into_iter().for_each(|role| *self.final_roles.entry(role).or_default() += 1);
         for (hash, template) in &run.templates {
@@ -46,7 +46,7 @@ impl Aims {
     /// likely, because a fault that waits for it is seldom injected.
     ///
     /// Also returns a number of occurrences to skip, which is below the event's usual count.
-    pub(in crate::search::hunt) fn event(&self, rng: &mut Rng) -> (TriggerCondition, u32) {
+    pub(in crate::hunt) fn event(&self, rng: &mut Rng) -> (TriggerCondition, u32) {
         let weigh = |(event, Frequency { runs, doublings }): (&Event, &Frequency)| {
             let count = libm::exp2(*doublings as f64 / *runs as f64);
             ((*event, count as u64), libm::sqrt(*runs as f64 / count))
@@ -80,38 +80,34 @@ impl Aims {
     }
 
     /// Returns the usual number of steps with an event, in the runs that have it.
-    pub(in crate::search::hunt) fn usual_count(&self, event: Event) -> u64 {
+    pub(in crate::hunt) fn usual_count(&self, event: Event) -> u64 {
         self.events.get(&event).map_or(1, |Frequency { runs, doublings }| 2 << (doublings / runs).min(20))
     }
 
     /// Draws a role that nodes keep. A fault would seldom find a node in a passing role.
-    pub(in crate::search::hunt) fn role(&self, rng: &mut Rng) -> Option<String> {
+    pub(in crate::hunt) fn role(&self, rng: &mut Rng) -> Option<String> {
         let roles = Weighted::new(self.final_roles.iter().map(|(role, runs)| (*role, *runs as f64)));
         roles.draw(rng).map(|role| (*role).to_string())
     }
 
-    pub(in crate::search::hunt) fn message_kind(&self, rng: &mut Rng) -> Option<String> {
+    pub(in crate::hunt) fn message_kind(&self, rng: &mut Rng) -> Option<String> {
         let sent = |event: &Event| if let Event::Sends(kind) = *event { Some(kind) } else { None };
         let kinds: Vec<&'static str> = self.events.keys().filter_map(sent).collect();
         one_of(&kinds, rng).map(|kind| (*kind).to_string())
     }
 
     /// Draws the length of a timer, rounded down to a power of two, from 1 ms to `max`.
-    pub(in crate::search::hunt) fn timer(&self, max: SimDuration, rng: &mut Rng) -> Option<SimDuration> {
+    pub(in crate::hunt) fn timer(&self, max: SimDuration, rng: &mut Rng) -> Option<SimDuration> {
         one_of(&self.timers_up_to(max), rng).copied()
     }
 
     /// Returns the longest timer up to `max`, rounded down to a power of two.
-    pub(in crate::search::hunt) fn longest_timer(&self, max: SimDuration) -> SimDuration {
+    pub(in crate::hunt) fn longest_timer(&self, max: SimDuration) -> SimDuration {
         self.timers_up_to(max).pop().unwrap_or_default()
     }
 
     /// Draws a duration that outlasts one of the two longest timers, such as a lease, and is at most about `max`.
-    pub(in crate::search::hunt) fn beyond_long_timer(
-        &self,
-        max: SimDuration,
-        rng: &mut Rng,
-    ) -> Option<SimDuration> {
+    pub(in crate::hunt) fn beyond_long_timer(&self, max: SimDuration, rng: &mut Rng) -> Option<SimDuration> {
         // The timer itself is up to twice as long as its rounded length.
         let lengths = self.timers_up_to(max.times(0.5));
         let timer = *one_of(&lengths[lengths.len().saturating_sub(2)..], rng)?;

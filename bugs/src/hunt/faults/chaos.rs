@@ -2,36 +2,36 @@
 //!
 //! A correct system must tolerate all of them, so none loses or corrupts synced data.
 
-use sim_core::__private::{Fault, PlannedFault, Trigger, TriggerCondition};
+use scenarios::format::schema::Scenario;
+use sim_core::faults::{Fault, PlannedFault, Trigger, TriggerCondition};
 use sim_core::{Crash, Distribution, PartitionShape, Ratio, Rng, SimDuration, Target};
 
 use super::aims::Aims;
 use super::server_faults::stall_or_hold;
-use crate::format::schema::Scenario;
-use crate::search::hunt::draws::{duration, log_uniform, one_of, rounded};
-use crate::search::hunt::permissions::Permissions;
-use crate::search::hunt::system::{System, hop};
+use crate::hunt::draws::{duration, log_uniform, one_of, rounded};
+use crate::hunt::permissions::Permissions;
+use crate::hunt::system::{System, hop};
 
 /// Maximum number of faults in a random plan.
 const FAULTS_MAX: u64 = 3;
 /// Number of injections of a fault that repeats for the whole run.
-pub(in crate::search::hunt) const ALWAYS: u32 = 1000;
+pub(in crate::hunt) const ALWAYS: u32 = 1000;
 
 /// Generates faults for one scenario.
-pub(in crate::search::hunt) struct Chaos<'a> {
-    pub(in crate::search::hunt) aims: &'a Aims,
+pub(in crate::hunt) struct Chaos<'a> {
+    pub(in crate::hunt) aims: &'a Aims,
     /// Set if the nodes are real servers.
-    pub(in crate::search::hunt) servers: Option<&'a Permissions>,
+    pub(in crate::hunt) servers: Option<&'a Permissions>,
     /// Time before which no fault is injected.
-    pub(in crate::search::hunt) from: SimDuration,
+    pub(in crate::hunt) from: SimDuration,
     /// End of the fault phase.
-    pub(in crate::search::hunt) until: SimDuration,
+    pub(in crate::hunt) until: SimDuration,
     /// Usual time in which a message travels and its receiver syncs.
-    pub(in crate::search::hunt) hop: SimDuration,
+    pub(in crate::hunt) hop: SimDuration,
 }
 
 impl<'a> Chaos<'a> {
-    pub(in crate::search::hunt) fn new(
+    pub(in crate::hunt) fn new(
         aims: &'a Aims,
         permissions: &'a Permissions,
         scenario: &Scenario,
@@ -52,7 +52,7 @@ impl<'a> Chaos<'a> {
     }
 
     /// Generates a few faults. Few at a time, so that one kind does not mask another (swarm testing).
-    pub(in crate::search::hunt) fn plan(&self, rng: &mut Rng) -> Vec<PlannedFault> {
+    pub(in crate::hunt) fn plan(&self, rng: &mut Rng) -> Vec<PlannedFault> {
         let mut plan: Vec<_> = (0..=rng.below(FAULTS_MAX)).map(|_| self.fault(rng)).collect();
         if let Some(permissions) = self.servers {
             self.complete_for_servers(permissions, &mut plan, rng);
@@ -63,7 +63,7 @@ impl<'a> Chaos<'a> {
     }
 
     /// Generates one fault with its trigger, target and duration.
-    pub(in crate::search::hunt) fn fault(&self, rng: &mut Rng) -> PlannedFault {
+    pub(in crate::hunt) fn fault(&self, rng: &mut Rng) -> PlannedFault {
         if let Some(permissions) = self.servers.filter(|_| rng.chance(0.6)) {
             return self.server_fault(permissions, rng);
         }
@@ -83,7 +83,7 @@ impl<'a> Chaos<'a> {
     }
 
     /// Generates one injection shortly after the step of `node` with which the generator's time begins.
-    pub(in crate::search::hunt) fn follow_up(&self, node: Option<&str>, rng: &mut Rng) -> PlannedFault {
+    pub(in crate::hunt) fn follow_up(&self, node: Option<&str>, rng: &mut Rng) -> PlannedFault {
         let when = Trigger::At(self.from.saturating_add(self.soon(rng)).min(self.until));
         let target = match node.filter(|_| rng.chance(0.5)) {
             Some(node) => Target::Nodes(vec![node.into()]),
@@ -118,7 +118,7 @@ impl<'a> Chaos<'a> {
     }
 
     /// Generates a fault that stops a node in the middle of its work, to catch what it does on stale knowledge.
-    pub(in crate::search::hunt) fn stall(&self, lasts: SimDuration, rng: &mut Rng) -> PlannedFault {
+    pub(in crate::hunt) fn stall(&self, lasts: SimDuration, rng: &mut Rng) -> PlannedFault {
         let sends = self.aims.message_kind(rng).filter(|_| rng.chance(0.6)).map(TriggerCondition::Sends);
         let (event, skip) = self.aims.event(rng);
         let from = rounded(self.until.times(0.25 * rng.unit())).max(self.from);
@@ -132,7 +132,7 @@ impl<'a> Chaos<'a> {
 
     /// Generates a fault that restarts a node right after it sends a message or reply, to catch state that was
     /// announced but not persisted.
-    pub(in crate::search::hunt) fn restart_after_send(&self, rng: &mut Rng) -> PlannedFault {
+    pub(in crate::hunt) fn restart_after_send(&self, rng: &mut Rng) -> PlannedFault {
         let kind = self.aims.message_kind(rng).filter(|_| rng.chance(0.9));
         let event = kind.map_or(TriggerCondition::Answers, TriggerCondition::Sends);
         let skip = rng.below(3) as u32;
@@ -167,7 +167,7 @@ impl<'a> Chaos<'a> {
     }
 
     /// Draws the delay of a fault that must come before the consequences of a step have spread.
-    pub(in crate::search::hunt) fn soon(&self, rng: &mut Rng) -> SimDuration {
+    pub(in crate::hunt) fn soon(&self, rng: &mut Rng) -> SimDuration {
         if rng.chance(0.5) { SimDuration::ZERO } else { self.hops(3.0, rng) }
     }
 
@@ -184,7 +184,7 @@ impl<'a> Chaos<'a> {
         }
     }
 
-    pub(in crate::search::hunt) fn target(&self, rng: &mut Rng) -> Target {
+    pub(in crate::hunt) fn target(&self, rng: &mut Rng) -> Target {
         match rng.below(14) {
             0 | 1 => self.aims.role(rng).map_or(Target::One, Target::NotRole),
             2..=5 => self.aims.role(rng).map_or(Target::One, Target::Role),

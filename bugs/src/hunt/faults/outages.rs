@@ -1,14 +1,14 @@
 //! Generates outages that follow one another for a whole run.
 
-use sim_core::__private::{Fault, PlannedFault, Trigger, TriggerCondition};
+use sim_core::faults::{Fault, PlannedFault, Trigger, TriggerCondition};
 use sim_core::{Distribution, PartitionShape, Ratio, Rng, SimDuration, Target};
 
 use super::chaos::Chaos;
 use super::server_faults::{HOLD, stall_or_hold};
-use crate::search::hunt::draws::{duration, log_uniform, one_of, rounded};
-use crate::search::hunt::permissions::{KILL, POWER_LOSS, Permissions};
-use crate::search::hunt::survey::Survey;
-use crate::search::hunt::system::System;
+use crate::hunt::draws::{duration, log_uniform, one_of, rounded};
+use crate::hunt::permissions::{KILL, POWER_LOSS, Permissions};
+use crate::hunt::survey::Survey;
+use crate::hunt::system::System;
 
 /// Maximum number of crashes at syncs in one run.
 const CRASHES_MAX: u64 = 8;
@@ -20,7 +20,7 @@ const DISCONNECT: Fault =
 
 impl Chaos<'_> {
     /// Generates one to three kinds of outage that recur.
-    pub(in crate::search::hunt) fn outages(
+    pub(in crate::hunt) fn outages(
         &self,
         system: System,
         permissions: &Permissions,
@@ -62,7 +62,7 @@ impl Chaos<'_> {
     }
 
     /// Cuts one node after another off from its peers. At first it hears no client either, and so keeps what it knew.
-    pub(in crate::search::hunt) fn exiles(&self, system: System, rng: &mut Rng) -> [PlannedFault; 2] {
+    pub(in crate::hunt) fn exiles(&self, system: System, rng: &mut Rng) -> [PlannedFault; 2] {
         let cut = duration(self.span().times(1.0 / 24.0), self.span().times(1.0 / 3.0), rng);
         let alone = rounded(cut.times(0.2 + 0.6 * rng.unit()));
         let gap = Distribution::Fixed(rounded(cut.times(1.1 + 0.5 * rng.unit())));
@@ -75,7 +75,7 @@ impl Chaos<'_> {
     }
 
     /// Crashes a group at one sync after another, so that it must recover from what an earlier recovery has left.
-    pub(in crate::search::hunt) fn crashes_at_syncs(
+    pub(in crate::hunt) fn crashes_at_syncs(
         &self,
         survey: &Survey,
         permissions: &Permissions,
@@ -103,7 +103,7 @@ impl Chaos<'_> {
     }
 
     /// Blocks a few kinds of message, each again and again. The others pass, so that no node seems to be down.
-    pub(in crate::search::hunt) fn lost_kinds(&self, rng: &mut Rng) -> Vec<PlannedFault> {
+    pub(in crate::hunt) fn lost_kinds(&self, rng: &mut Rng) -> Vec<PlannedFault> {
         use PartitionShape::{Inbound, Isolate, Outbound, Shatter};
         let block = |_| {
             let only = Some(self.aims.message_kind(rng)?);
@@ -154,12 +154,12 @@ mod tests {
     use sim_core::{Rng, SimDuration};
 
     use super::{Chaos, Fault, System};
-    use crate::search::hunt::faults::aims::Aims;
-    use crate::search::hunt::trial::Trial;
+    use crate::hunt::faults::aims::Aims;
+    use crate::hunt::trial::Trial;
 
     #[test]
     fn a_lost_kind_is_one_that_the_system_sends() {
-        let loaded = crate::resolve::load("raft/two-operations", &[]).expect("a scenario");
+        let loaded = scenarios::resolve::load("raft/two-operations", &[]).expect("a scenario");
         let (_, watcher) = Trial::new(loaded.scenario.clone(), 1).run_watched(&[]).expect("a valid scenario");
         let mut aims = Aims::default();
         aims.observe(&watcher);
@@ -178,7 +178,7 @@ mod tests {
 
     #[test]
     fn an_exiled_node_hears_its_clients_again_before_its_peers() {
-        let scenario = crate::resolve::load("raft/two-operations", &[]).expect("a scenario").scenario;
+        let scenario = scenarios::resolve::load("raft/two-operations", &[]).expect("a scenario").scenario;
         let (from, until) = (SimDuration::ZERO, scenario.run.duration);
         let chaos = Chaos { aims: &Aims::default(), servers: None, from, until, hop: SimDuration::ms(1) };
         for seed in 0..8 {

@@ -5,10 +5,10 @@
 //! highest-priority thread. In a simulation, time orders events, so a lower priority becomes a longer message delay. A
 //! node whose priority drops is also paused, so that its timers fire late.
 
-use sim_core::__private::{Fault, PlannedFault, Trigger};
+use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::{Distribution, Rng, SimDuration, Target};
 
-use crate::search::hunt::draws::duration;
+use crate::hunt::draws::duration;
 
 /// Maximum number of nodes that get a priority.
 const NODES_MAX: usize = 7;
@@ -16,11 +16,7 @@ const NODES_MAX: usize = 7;
 const POINTS_MAX: u64 = 3;
 
 /// Generates delay faults that give each node a random priority and lower some priorities before `until`.
-pub(in crate::search::hunt) fn plan(
-    nodes: &[String],
-    until: SimDuration,
-    rng: &mut Rng,
-) -> Vec<PlannedFault> {
+pub(in crate::hunt) fn plan(nodes: &[String], until: SimDuration, rng: &mut Rng) -> Vec<PlannedFault> {
     let step = duration(SimDuration::us(100), SimDuration::ms(50), rng);
     let mut nodes: Vec<&String> = nodes.iter().collect();
     for index in (1..nodes.len()).rev() {

@@ -1,17 +1,17 @@
 //! Generates the faults that only real servers have: stalls, held connections, crashes at syncs and at replies, and
 //! the scenario's own faults of disks and commands at other moments. Nothing here knows a particular server.
 
-use sim_core::__private::{Fault, PlannedFault, StallScope, Trigger, TriggerCondition};
+use sim_core::faults::{Fault, PlannedFault, StallScope, Trigger, TriggerCondition};
 use sim_core::{Distribution, PartitionShape, Rng, SimDuration, Target};
 
 use super::chaos::{ALWAYS, Chaos};
-use crate::search::hunt::draws::{duration, log_uniform, one_of, rounded};
-use crate::search::hunt::permissions::{POWER_LOSS, Permissions, RESTARTS_MAX};
-use crate::search::hunt::states::Event;
+use crate::hunt::draws::{duration, log_uniform, one_of, rounded};
+use crate::hunt::permissions::{POWER_LOSS, Permissions, RESTARTS_MAX};
+use crate::hunt::states::Event;
 
 pub(super) const HOLD: Fault = Fault::Hold { from: None, port: None };
 
-pub(in crate::search::hunt) fn stall_or_hold(rng: &mut Rng) -> Fault {
+pub(in crate::hunt) fn stall_or_hold(rng: &mut Rng) -> Fault {
     match rng.below(6) {
         0 | 1 => Fault::Stall(StallScope::Server),
         2 => Fault::Stall(StallScope::Process),
@@ -21,11 +21,7 @@ pub(in crate::search::hunt) fn stall_or_hold(rng: &mut Rng) -> Fault {
 }
 
 impl Chaos<'_> {
-    pub(in crate::search::hunt) fn server_fault(
-        &self,
-        permissions: &Permissions,
-        rng: &mut Rng,
-    ) -> PlannedFault {
+    pub(in crate::hunt) fn server_fault(&self, permissions: &Permissions, rng: &mut Rng) -> PlannedFault {
         let has_kills = permissions.has_kills();
         match rng.below(10) {
             0 | 1 if has_kills => self.crash_at_sync(rng),
@@ -36,7 +32,7 @@ impl Chaos<'_> {
     }
 
     /// Sometimes adds a freeze, or a crash at an acknowledgement. Damage to a disk gets a later crash, which shows it.
-    pub(in crate::search::hunt) fn complete_for_servers(
+    pub(in crate::hunt) fn complete_for_servers(
         &self,
         permissions: &Permissions,
         plan: &mut Vec<PlannedFault>,

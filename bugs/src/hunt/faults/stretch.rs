@@ -1,20 +1,15 @@
 //! Lengthens the fault phase of a run, so that a fault can outlast the system's timeouts.
 
+use scenarios::format::schema::Scenario;
 use sim_core::SimDuration;
 
-use crate::format::schema::Scenario;
-use crate::search::hunt::settings::Fixed;
+use crate::hunt::settings::Fixed;
 
 /// The most that a hunt adds to `run.duration`.
 pub const STRETCH_MAX: SimDuration = SimDuration::secs(150);
 
 /// Inserts up to `extra` at the time `at`. The run stays the same until then.
-pub(in crate::search::hunt) fn stretch(
-    scenario: &mut Scenario,
-    fixed: &Fixed,
-    at: SimDuration,
-    extra: SimDuration,
-) {
+pub(in crate::hunt) fn stretch(scenario: &mut Scenario, fixed: &Fixed, at: SimDuration, extra: SimDuration) {
     let run = &mut scenario.run;
     let extra = SimDuration(extra.0.min(fixed.longest.0.saturating_sub(run.duration.0)));
     let factor = 1.0 + extra.0 as f64 / run.duration.0.max(1) as f64;

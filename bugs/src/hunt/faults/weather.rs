@@ -1,20 +1,20 @@
 //! Generates faults that last for a whole run, and aim at nothing: a rough network, and slow disks.
 
-use sim_core::__private::{Fault, PlannedFault, Trigger};
+use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::{Distribution, Ratio, Rng, SimDuration, Target};
 
 use super::chaos::Chaos;
-use crate::search::hunt::draws::{duration, log_uniform, one_of};
-use crate::search::hunt::permissions::Permissions;
-use crate::search::hunt::survey::Survey;
-use crate::search::hunt::system::System;
+use crate::hunt::draws::{duration, log_uniform, one_of};
+use crate::hunt::permissions::Permissions;
+use crate::hunt::survey::Survey;
+use crate::hunt::system::System;
 
 /// The spread of a rough latency. One message in sixteen takes ten times the median.
 const SIGMA: f64 = 1.5;
 
 impl Chaos<'_> {
     /// Makes the links delay, lose and duplicate messages.
-    pub(in crate::search::hunt) fn rough_network(
+    pub(in crate::hunt) fn rough_network(
         &self,
         system: System,
         may_kill: bool,
@@ -52,7 +52,7 @@ impl Chaos<'_> {
     }
 
     /// Makes the syncs of one group so slow that retries and crashes fall into them. `sync` is their usual time.
-    pub(in crate::search::hunt) fn slow_disks(
+    pub(in crate::hunt) fn slow_disks(
         &self,
         (system, sync): (System, SimDuration),
         survey: &Survey,

@@ -5,8 +5,9 @@ mod text;
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use sim_core::__private::{Fault, FaultKind, FaultParameters, Injection, PlannedFault, Record};
 use sim_core::Crash;
+use sim_core::faults::{Fault, FaultKind, PlannedFault};
+use sim_core::records::{FaultParameters, Injection, Record};
 
 use super::permissions::{Permissions, STOPS};
 use super::survey::Survey;

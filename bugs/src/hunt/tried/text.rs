@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use indexmap::IndexMap;
+use scenarios::format::escape::visible;
+use scenarios::format::schema::Scenario;
 
 use super::{Tried, TriedFault, Tries};
-use crate::format::escape::visible;
-use crate::format::schema::Scenario;
-use crate::search::hunt::system::System;
+use crate::hunt::system::System;
 
 /// Most groups that a summary shows.
 const ROWS_MAX: usize = 6;

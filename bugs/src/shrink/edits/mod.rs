@@ -6,7 +6,7 @@ mod of_epochs;
 mod of_plan;
 mod of_timeline;
 
-use sim_core::__private::Fault;
+use sim_core::faults::Fault;
 use sim_core::{PartitionShape, Ratio, Rng, SimDuration};
 
 pub(super) use of_plan::edit_plan;

@@ -6,15 +6,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::__private::{Fault, PlannedFault, Trigger, TriggerCondition};
+use scenarios::format::schema::Scenario;
+use sim_core::faults::{Fault, PlannedFault, Trigger, TriggerCondition};
 use sim_core::{PartitionShape, Rng, SimDuration, Target};
 
 use super::of_timeline::remove_node;
 use super::{few, index, new_seed, scaled};
-use crate::format::schema::Scenario;
-use crate::search::shrink::found::Found;
-use crate::search::shrink::materialize::with_steady_timing;
-use crate::search::shrink::timeline::Timeline;
+use crate::shrink::found::Found;
+use crate::shrink::materialize::with_steady_timing;
+use crate::shrink::timeline::Timeline;
 
 /// Number of entries above which a run gets none of these edits. They remove few entries, and its runs are slow.
 const ENTRIES_MAX: u64 = 200;

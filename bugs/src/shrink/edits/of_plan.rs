@@ -3,16 +3,18 @@
 //! A fault that repeats gives the bug a new chance each time. So most of a long run is failed attempts, and some other
 //! seed succeeds at the first. Short runs find that seed for about the cost of one more long failure.
 
-use sim_core::__private::{Change, ClientConfig, PlannedFault, Trigger, TriggerCondition};
+use scenarios::format::schema::Scenario;
+use sim_core::clients::ClientConfig;
+use sim_core::faults::intervention::Change;
+use sim_core::faults::{PlannedFault, Trigger, TriggerCondition};
 use sim_core::{Load, Rate, Rng, SimDuration, Target};
 
 use super::{factor, few, index, make_certain, new_seed, one_of, scaled};
-use crate::format::schema::Scenario;
-use crate::search::shrink::found::Found;
-use crate::search::shrink::materialize::{pin_ids, remove_late_faults, with_steady_timing};
+use crate::shrink::found::Found;
+use crate::shrink::materialize::{pin_ids, remove_late_faults, with_steady_timing};
 
 /// Returns a shorter variant of the run's scenario, and a new seed.
-pub(in crate::search::shrink) fn edit_plan(found: &Found, rng: &mut Rng) -> (Scenario, u64) {
+pub(in crate::shrink) fn edit_plan(found: &Found, rng: &mut Rng) -> (Scenario, u64) {
     let mut scenario = found.scenario.clone();
     scenario.changes.retain(|change| !matches!(change, Change::Reseed { .. }));
     pin_ids(&mut scenario.faults);

@@ -3,17 +3,19 @@
 //! An entry often seems necessary only because it shifts later times or random draws. So a reduction comes with small
 //! changes that may make up for it: nearby times, another seed, or new draws from the time of the reduction on.
 
-use sim_core::__private::{Change, Fault, PlannedFault, Scripted, Trigger};
+use scenarios::format::schema::Scenario;
+use scenarios::runner::failure_predicate::FailureOracle;
+use sim_core::clients::script::Scripted;
+use sim_core::faults::intervention::Change;
+use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::{Distribution, PartitionShape, Ratio, Rng, SimDuration, Target};
 
 use super::of_epochs::EpochEditor;
 use super::{few, index, make_certain, new_seed, one_of, scaled};
-use crate::format::schema::Scenario;
-use crate::runner::failure_predicate::FailureOracle;
-use crate::search::shrink::found::Found;
-use crate::search::shrink::materialize::{only_active, with_steady_timing};
-use crate::search::shrink::passes::witness_subsets;
-use crate::search::shrink::timeline::{Anchors, TimedFault, Timeline};
+use crate::shrink::found::Found;
+use crate::shrink::materialize::{only_active, with_steady_timing};
+use crate::shrink::passes::witness_subsets;
+use crate::shrink::timeline::{Anchors, TimedFault, Timeline};
 
 /// An edit that makes a timeline smaller. Returns the time of its first effect, or `None` if it does not apply.
 type Reduction = fn(&mut Timeline, &mut Rng) -> Option<SimDuration>;
@@ -30,7 +32,7 @@ const REDUCTIONS: [(Reduction, u64); 7] = [
 ];
 
 /// Generates variants of one failing run.
-pub(in crate::search::shrink) struct TimelineEditor {
+pub(in crate::shrink) struct TimelineEditor {
     timeline: Timeline,
     anchors: Vec<Anchors>,
     /// Subsets of the operations that often suffice.
@@ -40,7 +42,7 @@ pub(in crate::search::shrink) struct TimelineEditor {
 }
 
 impl TimelineEditor {
-    pub(in crate::search::shrink) fn of(judge: &FailureOracle<'_>, found: &Found) -> TimelineEditor {
+    pub(in crate::shrink) fn of(judge: &FailureOracle<'_>, found: &Found) -> TimelineEditor {
         let timeline = Timeline::of(judge, found);
         let has_anchors = !timeline.faults.is_empty() && !judge.is_aggregate && !judge.is_long();
         let anchors = if has_anchors { timeline.best_anchors(judge, found) } else { Vec::new() };
@@ -52,7 +54,7 @@ impl TimelineEditor {
 
     /// Returns a variant of the run, as a scenario and a seed. Most variants are smaller. The others are as large, and
     /// may allow reductions that this run does not.
-    pub(in crate::search::shrink) fn edit(&self, rng: &mut Rng) -> (Scenario, u64) {
+    pub(in crate::shrink) fn edit(&self, rng: &mut Rng) -> (Scenario, u64) {
         let mut timeline = self.timeline.clone();
         if timeline.operations.is_none() {
             // An aggregate check fails without any bug if the faults grow or the run gets shorter.

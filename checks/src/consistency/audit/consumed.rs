@@ -3,7 +3,7 @@
 //! A message takes effect each time that its handler applies an effect or, if the handler has none, runs to its end. A
 //! dead letter is accounted for, so it is not lost.
 
-use sim_core::__private::{Fact, FactKind, RecordedFact, Subject, SubscriptionTerms};
+use sim_core::records::audit::{Fact, FactKind, RecordedFact, Subject, SubscriptionTerms};
 use sim_core::{SimDuration, Time};
 
 use super::{Trail, counted, nothing, too_short};

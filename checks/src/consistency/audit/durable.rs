@@ -3,7 +3,7 @@
 //! A store with a log shows every lost write. In other stores, and for a write that a cache may have merged with others, a
 //! later write of the same key hides the loss.
 
-use sim_core::__private::{Fact, FactKind, Subject};
+use sim_core::records::audit::{Fact, FactKind, Subject};
 use sim_core::{SimDuration, Time};
 
 use super::{Operation, Trail, counted, late, nothing, too_short};

@@ -12,7 +12,8 @@ mod versions;
 
 use std::cell::LazyCell;
 
-use sim_core::__private::{Contract, Fact, FactKind, Obligations, Record, RecordedFact, Subject, request_id};
+use sim_core::records::Record;
+use sim_core::records::audit::{Contract, Fact, FactKind, Obligations, RecordedFact, Subject, request_id};
 use sim_core::{Call, Entry, Peer, SimDuration, Time};
 
 use crate::consistency::weak::agreement::healed;

@@ -3,7 +3,7 @@
 //! Retries and hedges read several times, and only one result reaches the client. A read is therefore stale only if all
 //! versions that its request got from the store are.
 
-use sim_core::__private::{FactKind, RecordedFact, Subject};
+use sim_core::records::audit::{FactKind, RecordedFact, Subject};
 
 use super::{Operation, Trail, counted, nothing};
 use crate::consistency::weak::sessions::Guarantee;

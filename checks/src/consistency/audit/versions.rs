@@ -3,8 +3,8 @@
 //! A request can write several times, because of retries, and an attempt without a reply may take effect at any later
 //! time. A version is therefore older than a write only if all of its attempts ended before that write began.
 
-use sim_core::__private::{Fact, FactKind, RecordedFact, Subject};
 use sim_core::Time;
+use sim_core::records::audit::{Fact, FactKind, RecordedFact, Subject};
 
 use super::{Operation, Trail};
 

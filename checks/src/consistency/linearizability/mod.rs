@@ -8,7 +8,7 @@
 
 mod anomaly;
 mod dead_ends;
-pub(crate) mod decide;
+pub mod decide;
 mod explain;
 mod fast;
 mod hash;

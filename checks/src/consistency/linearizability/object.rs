@@ -16,7 +16,7 @@ use crate::verdict::{Verdict, Witness, nothing_to_check};
 /// The sequential specification of a custom data type. Clients call its custom operations with `Invoke(n)`.
 ///
 /// ```
-/// use checks::Object;
+/// use checks::consistency::linearizability::Object;
 /// use sim_core::Answer;
 /// use sim_core::{Call, Value};
 ///

@@ -26,7 +26,7 @@ mod rw_register;
 mod schedule;
 mod unread_appends;
 pub(crate) mod values;
-pub(crate) mod version_search;
+pub mod version_search;
 mod versions;
 
 use crate::histories::key_names::NamedHistory;

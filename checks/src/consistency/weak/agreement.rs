@@ -2,7 +2,7 @@
 //! [`super::convergence`] checks only reads. With overlapping read and write quorums (R + W > N), reads can agree even
 //! if replicas are never repaired.
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{Entry, Measure, SimDuration, Time};
 
 use crate::verdict::{Verdict, Witness, nothing_to_check};
@@ -89,7 +89,8 @@ fn diverged(record: &Record, headline: String, at_end: Option<&Measure>) -> Verd
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::{ConvergedInterval, FaultKind, Injection, Record};
+    use sim_core::faults::FaultKind;
+    use sim_core::records::{ConvergedInterval, Injection, Record};
     use sim_core::{Measure, Peer, SimDuration, Time, Value};
 
     use super::check;

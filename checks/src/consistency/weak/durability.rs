@@ -6,7 +6,7 @@
 //! a newer one was read. A history cannot show the loss of a version that was later overwritten. For reads that are
 //! only temporarily out of date, see [`super::staleness`].
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{Call, Entry, MicroOp, SimDuration, Time, Value};
 
 use super::{elements, lost_writes};

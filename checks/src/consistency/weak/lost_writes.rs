@@ -4,7 +4,7 @@
 //! A write is lost if, in a sample taken after it completed, all replicas of its key had older versions or none. A
 //! version is older than another if its write completed before the other's began.
 
-use sim_core::__private::{ConvergedInterval, Record};
+use sim_core::records::{ConvergedInterval, Record};
 use sim_core::{Call, Entry, Key, SimDuration, Time, Value};
 
 use super::agreement::{healed, settled};

@@ -13,21 +13,21 @@
 //! A register's value identifies its writer. [`ambiguity`] handles the reads of values that do not.
 
 mod accesses;
-pub(crate) mod agreement;
+pub mod agreement;
 pub(crate) mod ambiguity;
 mod causal_memory;
-pub(crate) mod convergence;
-pub(crate) mod durability;
+pub mod convergence;
+pub mod durability;
 mod elements;
-pub(crate) mod isolation;
-pub(crate) mod lost_update;
+pub mod isolation;
+pub mod lost_update;
 pub(crate) mod lost_writes;
 pub(crate) mod reads_from;
-pub(crate) mod reported_losses;
-pub(crate) mod sequential;
-pub(crate) mod sessions;
+pub mod reported_losses;
+pub mod sequential;
+pub mod sessions;
 pub(crate) mod sources;
-pub(crate) mod staleness;
+pub mod staleness;
 mod version_order;
 mod visibility;
 mod writers;

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{Entry, Measure, Peer, SimDuration, Time};
 
 use crate::intern::Table;
@@ -51,7 +51,7 @@ pub(crate) fn stored(record: &Record) -> Option<Vec<(Time, Time)>> {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::Record;
+    use sim_core::records::Record;
     use sim_core::{Answer, Call, Entry, Operation, Outcome, Reason, SimDuration, Time, Value};
 
     use super::{acknowledged, store, store_missing, stored};

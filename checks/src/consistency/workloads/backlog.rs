@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{Measure, Peer};
 
 /// The measure that stores the backlog.

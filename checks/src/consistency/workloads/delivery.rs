@@ -5,7 +5,7 @@
 //! two reads, one must be a prefix of the other. Reads may be stale, as a consumer's are, so this is weaker than
 //! linearizability. The rules follow Jepsen's Kafka checks, and take time linear in the data read.
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{Call, Entry, History, Key, SimDuration, Time, Value};
 
 use crate::consistency::weak::agreement::healed;

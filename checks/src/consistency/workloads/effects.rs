@@ -8,7 +8,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{Call, Entry, History, Key, SimDuration, Time, Value};
 
 use crate::consistency::weak::agreement::healed;

@@ -4,16 +4,16 @@
 //! They detect fewer anomalies than the general checkers, but need less information and report in the workload's terms.
 //! They follow Jepsen's workloads of the same names.
 
-pub(crate) mod backlog;
-pub(crate) mod bank;
-pub(crate) mod consumed;
-pub(crate) mod counter;
-pub(crate) mod delivery;
-pub(crate) mod effects;
+pub mod backlog;
+pub mod bank;
+pub mod consumed;
+pub mod counter;
+pub mod delivery;
+pub mod effects;
 pub(crate) mod final_sum;
 pub(crate) mod kafka;
-pub(crate) mod long_fork;
+pub mod long_fork;
 pub(crate) mod replies;
-pub(crate) mod retained;
-pub(crate) mod set_full;
-pub(crate) mod write_skew;
+pub mod retained;
+pub mod set_full;
+pub mod write_skew;

@@ -5,7 +5,7 @@
 //! log's last append, or one that contains a record sent after this one was acknowledged. The other rules are those of
 //! [`super::delivery`]. The cost per log is reads × appends.
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{History, SimDuration, Time};
 
 use super::delivery::{Log, LogAnomaly, after_faults, logs, witness};

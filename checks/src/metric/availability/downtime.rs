@@ -9,7 +9,8 @@
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
-use sim_core::__private::{NearlySorted, Record};
+use sim_core::collections::nearly_sorted::NearlySorted;
+use sim_core::records::Record;
 use sim_core::{Call, Entry, SimDuration, Time};
 
 use crate::metric::availability::in_flight::{InFlight, is_open};
@@ -309,7 +310,7 @@ impl<'t> Sweep<'t> {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::Record;
+    use sim_core::records::Record;
     use sim_core::{Answer, Call, Entry, Operation, Outcome, Reason, Time, Value};
 
     use super::{InFlight, Timeline};

@@ -1,6 +1,6 @@
 //! Operations that were still in flight when a run ended. They have neither succeeded nor failed.
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{Call, Entry, Outcome, Reason, SimDuration, Time};
 
 use crate::metric::past_faults::PastFaults;

@@ -3,7 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::__private::{ProcessEvent, Record, Roles};
+use sim_core::records::terminology::Roles;
+use sim_core::records::{ProcessEvent, Record};
 use sim_core::{Peer, RoleClass, StatusChange, Time};
 
 use super::stalls::{self, StallChange};

@@ -2,17 +2,17 @@
 //!
 //! Submodules measure downtime, outages, recovery, leadership and operations in flight.
 
-pub(crate) mod downtime;
-pub(crate) mod in_flight;
+pub mod downtime;
+pub mod in_flight;
 pub(crate) mod leadership;
-pub(crate) mod outage;
+pub mod outage;
 pub(crate) mod recovery;
 mod stalls;
 pub(crate) mod sustained;
 
 use std::ops::Range;
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{Entry, Time};
 
 use crate::metric::declaration::{Kind, Quantity, Scope, Unit};

@@ -1,7 +1,7 @@
 //! Finds the longest period in which clients send requests but almost none succeed, such as a partition or a collapse
 //! that outlasts its cause.
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{Entry, SimDuration, Time};
 
 use crate::metric::availability::in_flight::is_open;
@@ -86,7 +86,7 @@ pub fn longest_per_client(record: &Record) -> Vec<SimDuration> {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::Record;
+    use sim_core::records::Record;
     use sim_core::{Answer, Call, Entry, Operation, Outcome, Reason, SimDuration, Time, Value};
 
     use super::{longest, longest_per_client};

@@ -1,7 +1,7 @@
 //! Outage and recovery metrics. Recovery time is measured from the start of each fault and from the end of the last
 //! fault.
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{Entry, SimDuration, Time};
 
 use crate::metric::Phases;

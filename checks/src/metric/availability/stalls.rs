@@ -7,7 +7,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::__private::{Fault, Injection, ProcessEvent, Record, Roles};
+use sim_core::faults::Fault;
+use sim_core::records::terminology::Roles;
+use sim_core::records::{Injection, ProcessEvent, Record};
 use sim_core::{Entry, Measure, PartitionShape, Peer, RoleClass, Time};
 
 use crate::metric::services::service_of;

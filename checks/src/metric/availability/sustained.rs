@@ -4,7 +4,7 @@
 //! The time before the first fault gives the rate of background errors. A bad window counts only if it belongs to a
 //! stretch that this rate cannot explain, by a cumulative sum (CUSUM) test.
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{Entry, SimDuration, Time};
 
 use crate::metric::availability::in_flight::InFlight;

@@ -16,7 +16,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::__private::{FxIndexSet, ProcessEvent, Record};
+use sim_core::collections::FxIndexSet;
+use sim_core::records::{ProcessEvent, Record};
 use sim_core::{Measure, Peer, Time};
 
 use crate::metric::declaration::{Kind, Quantity, Unended, Unit};

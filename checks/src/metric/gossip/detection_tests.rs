@@ -1,6 +1,6 @@
 //! Tests of the metrics of failure detectors on hand-written records.
 
-use sim_core::__private::{ProcessChange, ProcessEvent, Record};
+use sim_core::records::{ProcessChange, ProcessEvent, Record};
 use sim_core::{Measure, Peer, SimDuration, Time};
 
 use super::detection::measure;

@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
-use sim_core::__private::{ProcessEvent, Record};
 use sim_core::Time;
+use sim_core::records::{ProcessEvent, Record};
 
 use super::first_hearings;
 
@@ -79,7 +79,7 @@ fn deaths(record: &Record) -> Option<(Vec<u64>, usize)> {
         .filter(|change| matches!(change.life, ProcessEvent::Crashed | ProcessEvent::Halted))
     {
         let node = i64::from(death.node.raw());
-        let back = |change: &&sim_core::__private::ProcessChange| {
+        let back = |change: &&sim_core::records::ProcessChange| {
             change.node == death.node && change.at > death.at && change.life == ProcessEvent::Up
         };
         let until = record.lives.iter().find(back).map_or(Time::NEVER, |change| change.at);
@@ -93,7 +93,7 @@ fn deaths(record: &Record) -> Option<(Vec<u64>, usize)> {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::{ProcessChange, ProcessEvent, Record};
+    use sim_core::records::{ProcessChange, ProcessEvent, Record};
     use sim_core::{Measure, Peer, Time};
 
     use super::{Curve, SpreadKind};

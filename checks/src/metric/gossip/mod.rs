@@ -5,14 +5,15 @@
 //! forgets a rumor in a crash and hears it again counts only the first time. Gossip averaging (Kempe, Dobra & Gehrke,
 //! FOCS'03, §2) is tracked by `error_ppb` and `settled` (recorded when a node enters or leaves the tolerance).
 
-pub(crate) mod detection;
+pub mod detection;
 #[cfg(test)]
 mod detection_tests;
-pub(crate) mod infection_curve;
+pub mod infection_curve;
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::{FxIndexSet, Record};
+use sim_core::collections::FxIndexSet;
+use sim_core::records::Record;
 use sim_core::{Measure, Peer, SimDuration, Time};
 
 use crate::metric::declaration::{Kind, Quantity, Unended, Unit};

@@ -1,7 +1,7 @@
 //! The `backlog` metric: work that the system accepted but had not finished when the run ended. This work is late, not
 //! lost.
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{Entry, SimDuration, Value};
 
 use crate::consistency::workloads::backlog;

@@ -1,7 +1,7 @@
 //! Consumer-group metrics: the time from publishing a record until a group has processed it, consumer lag, and
 //! duplicate or unhandled records.
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{Entry, Time};
 
 use crate::consistency::workloads::consumed::{self, EffectsByAppend};

@@ -1,7 +1,7 @@
 //! Job metrics that compare three ways to hand off work: a record for the consumers of a log, a task for the workers of
 //! a queue, and a synchronous call to a service.
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{Call, Entry, Time, Value};
 
 use crate::consistency::workloads::backlog;
@@ -90,7 +90,7 @@ pub(crate) fn measure(record: &Record, in_flight: InFlight, measured: &mut Measu
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::Record;
+    use sim_core::records::Record;
     use sim_core::{
         Answer, Call, Entry, Measure, Operation, Outcome, Peer, Reason, SimDuration, Time, Value,
     };

@@ -3,7 +3,7 @@
 pub(crate) mod backlog;
 pub(crate) mod consumer_lag;
 pub(crate) mod jobs;
-pub(crate) mod progress;
+pub mod progress;
 pub(crate) mod projection;
 pub(crate) mod subscriptions;
 pub(crate) mod tasks;

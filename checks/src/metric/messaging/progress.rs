@@ -2,7 +2,8 @@
 //!
 //! A subscription is one of a topic in a service graph, a consumer group of a log, or the workers of a task queue.
 
-use sim_core::__private::{Record, Series};
+use sim_core::records::Record;
+use sim_core::records::series::Series;
 use sim_core::{Call, Measure, SimDuration, Time, Value};
 
 use crate::consistency::workloads::consumed;

@@ -1,6 +1,6 @@
 //! The time from a write until a read model shows it, under the names of a consumer group's metrics.
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{Call, Key, Time, Value};
 
 use crate::intern::Table;

@@ -1,8 +1,9 @@
 //! Metrics of the subscriptions in a service graph, under the names of a consumer group's metrics. The group is
 //! `topic/subscription`.
 
-use sim_core::__private::{Record, Series};
 use sim_core::Time;
+use sim_core::records::Record;
+use sim_core::records::series::Series;
 
 use super::progress::of_topic;
 use crate::metric::unfinished::Measured;

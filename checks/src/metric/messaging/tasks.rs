@@ -2,8 +2,8 @@
 //!
 //! Nodes record the value of each task when its result is written, and the time that they worked on it.
 
-use sim_core::__private::Record;
 use sim_core::Time;
+use sim_core::records::Record;
 
 use crate::metric::declaration::{Kind, Quantity, Unended, Unit};
 use crate::metric::descriptor::Declared;
@@ -83,7 +83,7 @@ const COMMON_NAMES: [(&str, &str); 4] = [
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::Record;
+    use sim_core::records::Record;
     use sim_core::{Answer, Call, Entry, Measure, Operation, Outcome, Peer, SimDuration, Time, Value};
 
     use super::measure;

@@ -7,7 +7,8 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::{FaultKind, Injection, Record};
+use sim_core::faults::FaultKind;
+use sim_core::records::{Injection, Record};
 use sim_core::{Call, Entry, Key, SimDuration, Time, Value};
 
 use crate::consistency::weak::lost_writes::{Version, Writers, classify_writes, older, writers};
@@ -216,7 +217,7 @@ fn check_session_reads(entries: &[Entry], source: &impl Fn(&Entry) -> Option<Sou
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::{ConvergedInterval, Record};
+    use sim_core::records::{ConvergedInterval, Record};
     use sim_core::{
         Answer, Call, Entry, Key, Operation, Outcome, Peer, SimDuration, StatusChange, Time, Value,
     };

@@ -1,7 +1,7 @@
 //! Convergence metrics: how long replicas differed after the last write and the last fault, measured from client reads
 //! and from sampled replica states.
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{Call, Entry, Peer, Time};
 
 use crate::consistency::weak::agreement;

@@ -1,6 +1,6 @@
 //! Metrics of replicated stores: stale reads, lost writes and convergence.
 
-pub(crate) mod anomalies;
+pub mod anomalies;
 pub(crate) mod convergence;
 pub(crate) mod staleness;
 pub(crate) mod visibility;

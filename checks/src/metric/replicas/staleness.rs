@@ -2,7 +2,7 @@
 //!
 //! They require registers. A read of a repeated value, such as nil after a delete, gets the lowest possible age.
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{Call, Entry, Key, SimDuration, Value};
 
 use crate::consistency::weak::staleness::{self, Age};

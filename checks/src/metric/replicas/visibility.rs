@@ -1,7 +1,7 @@
 //! Metrics for t-visibility in Probabilistically Bounded Staleness (Bailis et al., VLDB'12, §3.3): how long after a
 //! write's acknowledgement a read must start to be sure to see it. Nodes record this delay for each write.
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 
 use crate::metric::declaration::{Kind, Quantity, Unended, Unit};
 use crate::metric::descriptor::Declared;
@@ -59,7 +59,7 @@ pub(crate) fn measure(record: &Record, measured: &mut Measured) {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::Record;
+    use sim_core::records::Record;
     use sim_core::{Measure, Peer, Time};
 
     use super::measure;

@@ -1,6 +1,6 @@
 //! The `cost` metric: the cost of a run at the prices in its scenario. The model counts the billable usage.
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 
 use crate::metric::Metrics;
 use crate::metric::declaration::{Kind, Quantity, Unit};
@@ -21,7 +21,7 @@ pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::Record;
+    use sim_core::records::Record;
 
     use super::{Metrics, measure};
 

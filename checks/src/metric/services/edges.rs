@@ -1,8 +1,10 @@
 //! Per-edge and per-service metrics of a service graph. They are computed from counters that nodes record for each time
 //! window: `calls a→b`, `attempts a→b`, `failures a→b`, `lesser a→b` (degraded replies), `requests` and `errors`.
 
-use sim_core::__private::{FxIndexMap, Record, Series};
 use sim_core::Peer;
+use sim_core::collections::FxIndexMap;
+use sim_core::records::Record;
+use sim_core::records::series::Series;
 
 use crate::metric::Metrics;
 use crate::metric::declaration::{Kind, Quantity, Unit};

@@ -1,7 +1,7 @@
 //! Finds the service to which a node belongs.
 
-use sim_core::__private::Record;
 use sim_core::Peer;
+use sim_core::records::Record;
 
 /// The service that a node is an instance of. Each service is one node group.
 #[must_use]

@@ -7,16 +7,17 @@
 //! `hosts open a→b`. Per-window percentiles cannot be combined, so the summary has those of the median window and the
 //! worst window. [`tables`] exports the data as CSV.
 
-pub(crate) mod cost;
-pub(crate) mod edges;
+pub mod cost;
+pub mod edges;
 pub(super) mod entry_points;
 mod instance;
-pub(crate) mod resources;
+pub mod resources;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use indexmap::{IndexMap, IndexSet};
-use sim_core::__private::{Record, Series};
+use sim_core::records::Record;
+use sim_core::records::series::Series;
 use sim_core::{Measure, Peer, Time};
 
 use crate::metric::critical_path;
@@ -265,7 +266,7 @@ fn median_and_max(list: &[Measure]) -> Option<(i64, i64)> {
 
 #[cfg(test)]
 pub(crate) mod tests {
-    use sim_core::__private::{NodeInfo, Record};
+    use sim_core::records::{NodeInfo, Record};
     use sim_core::{Measure, Peer, Time};
 
     use super::{graph_stats, served_until};

@@ -6,7 +6,8 @@
 use std::collections::BTreeMap;
 
 use indexmap::IndexSet;
-use sim_core::__private::{Record, Series};
+use sim_core::records::Record;
+use sim_core::records::series::Series;
 use sim_core::{Peer, Time};
 
 use super::{measures_named, service_of, window};

@@ -1,8 +1,8 @@
 //! Facts for the Paxos diagram, which single-decree Paxos and Multi-Paxos share. A single decree is instance 1.
 
 use serde::Serialize;
-use sim_core::__private::content_hash;
 use sim_core::Peer;
+use sim_core::env::fingerprint::content_hash;
 
 use super::message::{Ballot, Instance};
 use crate::interface::facts::Fact;

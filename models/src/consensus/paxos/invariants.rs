@@ -2,7 +2,7 @@
 
 use std::ops::ControlFlow;
 
-use sim_core::__private::Step;
+use sim_core::engine::observer::Step;
 use sim_core::{Involved, Observer, Violation};
 
 use super::message::format_value;
@@ -15,13 +15,11 @@ pub struct Invariants(Agreement);
 
 impl Observer<Server> for Invariants {
     const NODES_ONLY: bool = true;
-    sim_core::released_observer!(Server);
-
     fn involved(&self) -> Option<Involved> {
         self.0.involved()
     }
 
-    fn on_engine_step(&mut self, step: &Step<'_, Server>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, Server>) -> ControlFlow<Violation> {
         let Some(server) = step.states.get(step.node) else { return ControlFlow::Continue(()) };
         self.0.compare(
             (step.at, step.node),

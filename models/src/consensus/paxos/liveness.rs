@@ -1,7 +1,7 @@
 //! The progress that Multi-Paxos promises: a connected majority chooses commands, and its servers learn them.
 
-use sim_core::__private::{LogProgress, MemberProgress};
 use sim_core::Peer;
+use sim_core::records::progress::{LogProgress, MemberProgress};
 
 use super::config::{Paxos, Proposers};
 use super::proposer::Role;

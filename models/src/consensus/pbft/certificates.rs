@@ -3,7 +3,7 @@
 //! A node is its index here, and a request is a prefix of its digest.
 
 use serde::Serialize;
-use sim_core::__private::content_hash;
+use sim_core::env::fingerprint::content_hash;
 use sim_core::{Answer, Call};
 
 use super::agreement::Votes;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sim_core::__private::content_hash;
 use sim_core::Peer;
+use sim_core::env::fingerprint::content_hash;
 
 use super::message::{Message, Sequence};
 use super::record::Record;

@@ -1,6 +1,6 @@
 //! A PBFT replica's facts for the consensus diagram.
 
-use sim_core::__private::humanize;
+use sim_core::records::debug_format::humanize;
 use sim_core::{Answer, Peer};
 
 use super::agreement::Slot;

@@ -3,7 +3,7 @@
 
 use std::ops::ControlFlow;
 
-use sim_core::__private::Step;
+use sim_core::engine::observer::Step;
 use sim_core::{Involved, Observer, Peer, Time, Violation};
 
 use super::Member;
@@ -16,13 +16,11 @@ pub struct Invariants(Agreement);
 
 impl Observer<Member> for Invariants {
     const NODES_ONLY: bool = true;
-    sim_core::released_observer!(Member);
-
     fn involved(&self) -> Option<Involved> {
         self.0.involved()
     }
 
-    fn on_engine_step(&mut self, step: &Step<'_, Member>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, Member>) -> ControlFlow<Violation> {
         self.check(step.at, step.node, step.states.get(step.node))
     }
 }

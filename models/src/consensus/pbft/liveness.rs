@@ -1,7 +1,7 @@
 //! The progress that PBFT promises: a connected quorum of honest replicas executes requests, if at most f replicas lie.
 
-use sim_core::__private::{LogProgress, MemberProgress};
 use sim_core::Peer;
+use sim_core::records::progress::{LogProgress, MemberProgress};
 
 use super::config::Pbft;
 use super::replica::Replica;

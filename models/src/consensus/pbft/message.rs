@@ -4,7 +4,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use sim_core::__private::content_hash;
+use sim_core::env::fingerprint::content_hash;
 use sim_core::{Answer, PayloadItem, Peer};
 
 use crate::kit::Command;

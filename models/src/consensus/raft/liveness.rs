@@ -1,7 +1,7 @@
 //! The progress that Raft promises: a connected quorum that can elect a leader commits, and its members catch up.
 
-use sim_core::__private::{LogProgress, MemberProgress};
 use sim_core::Peer;
+use sim_core::records::progress::{LogProgress, MemberProgress};
 
 use super::config::Raft;
 use super::membership::QuorumKind;

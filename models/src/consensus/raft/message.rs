@@ -290,7 +290,7 @@ impl fmt::Debug for Message {
 mod tests {
     use std::sync::Arc;
 
-    use sim_core::__private::content_hash;
+    use sim_core::env::fingerprint::content_hash;
 
     use super::{Batch, Chunk, Membership, Message, Position};
     use crate::consensus::raft::log::entry::{Entry, Payload};

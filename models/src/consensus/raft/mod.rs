@@ -23,12 +23,12 @@ mod election;
 pub(crate) mod embedded;
 mod etcd;
 mod follower;
-pub(crate) mod invariants;
+pub mod invariants;
 mod lazy_apply;
 mod liveness;
 pub(crate) mod log;
 pub(crate) mod membership;
-pub(crate) mod message;
+pub mod message;
 pub(crate) mod node;
 mod progress;
 pub(crate) mod read;
@@ -40,7 +40,7 @@ mod view;
 
 use std::sync::Arc;
 
-use sim_core::__private::Fault;
+use sim_core::faults::Fault;
 use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, SimDuration, Terminology};
 
 pub use config::{Bug, Persistence, Quorums, Raft, Reads, Snapshots};

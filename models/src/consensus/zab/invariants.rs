@@ -3,7 +3,7 @@
 
 use std::ops::ControlFlow;
 
-use sim_core::__private::Step;
+use sim_core::engine::observer::Step;
 use sim_core::{Involved, Observer, Time, Violation};
 
 use super::message::describe_entry;
@@ -16,13 +16,11 @@ pub struct Invariants(Agreement);
 
 impl Observer<Server> for Invariants {
     const NODES_ONLY: bool = true;
-    sim_core::released_observer!(Server);
-
     fn involved(&self) -> Option<Involved> {
         self.0.involved()
     }
 
-    fn on_engine_step(&mut self, step: &Step<'_, Server>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, Server>) -> ControlFlow<Violation> {
         let Some(server) = step.states.get(step.node) else { return ControlFlow::Continue(()) };
         self.compare(step.at, server)
     }

@@ -1,7 +1,7 @@
 //! The progress that Zab promises: a connected majority commits transactions, and its servers deliver them.
 
-use sim_core::__private::{LogProgress, MemberProgress};
 use sim_core::Peer;
+use sim_core::records::progress::{LogProgress, MemberProgress};
 
 use super::config::Zab;
 use super::server::Server;

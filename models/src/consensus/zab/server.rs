@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sim_core::__private::Connections;
+use sim_core::nodes::Connections;
 use sim_core::{Context, Node, Operation, PayloadItem, Peer, Reply, Request, RequestId, SyncId, SyncResult};
 
 use super::broadcast::{Following, Leading};

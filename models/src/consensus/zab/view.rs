@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 use std::ops::RangeInclusive;
 
 use serde_json::{Value as Json, json};
-use sim_core::__private::StateSnapshot;
+use sim_core::observers::recording::StateSnapshot;
 use sim_core::{Answer, Call, Disk, LogEntry, Operation, Peer};
 
 use super::message::{Epochs, describe_entry};

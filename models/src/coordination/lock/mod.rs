@@ -12,7 +12,9 @@ pub(crate) mod record;
 mod storage;
 mod worker;
 
-use sim_core::__private::{ClientConfig, OperationKind, StateSnapshot};
+use sim_core::clients::ClientConfig;
+use sim_core::clients::workload::OperationKind;
+use sim_core::observers::recording::StateSnapshot;
 use sim_core::{Disk, Node, NodeGroup, Peer, RoleClass, Terminology};
 
 use crate::interface::capabilities::{Capabilities, ClientRules, Sizing};

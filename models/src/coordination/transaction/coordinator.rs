@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde::Serialize;
-use sim_core::__private::Connections;
+use sim_core::nodes::Connections;
 use sim_core::{
     Call, Context, Key, Node, PayloadItem, Peer, Reply, Request, RequestId, SyncId, SyncResult, Time, Value,
 };

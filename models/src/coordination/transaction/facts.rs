@@ -2,7 +2,7 @@
 //! transaction manager, and a service is a resource manager.
 
 use serde::Serialize;
-use sim_core::__private::content_hash;
+use sim_core::env::fingerprint::content_hash;
 use sim_core::{Key, Peer};
 
 use super::config::{InDoubt, Protocol};

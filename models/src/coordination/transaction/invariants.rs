@@ -3,7 +3,8 @@
 
 use std::ops::ControlFlow;
 
-use sim_core::__private::{FxIndexMap, Step};
+use sim_core::collections::FxIndexMap;
+use sim_core::engine::observer::Step;
 use sim_core::{Involved, Observer, Peer, Time, Violation};
 
 use super::Member;
@@ -21,13 +22,11 @@ pub struct Invariants {
 
 impl Observer<Member> for Invariants {
     const NODES_ONLY: bool = true;
-    sim_core::released_observer!(Member);
-
     fn involved(&self) -> Option<Involved> {
         self.involved.clone()
     }
 
-    fn on_engine_step(&mut self, step: &Step<'_, Member>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, Member>) -> ControlFlow<Violation> {
         self.check(step.at, step.node, step.states.get(step.node))
     }
 }

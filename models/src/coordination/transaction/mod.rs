@@ -27,7 +27,8 @@ mod view;
 
 use std::sync::Arc;
 
-use sim_core::__private::{ClientConfig, node_enum};
+use sim_core::clients::ClientConfig;
+use sim_core::nodes::node_enum;
 use sim_core::{Call, NodeGroup, Peer, RequestId, Terminology};
 
 use crate::consensus::raft::{self, RaftConfig};

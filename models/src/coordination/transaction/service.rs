@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde::Serialize;
-use sim_core::__private::{Connections, FxIndexMap, SharedList};
+use sim_core::collections::FxIndexMap;
+use sim_core::nodes::Connections;
+use sim_core::records::shared_list::SharedList;
 use sim_core::{Call, Context, Key, Node, Peer, Reply, Request, RequestId, SyncId, SyncResult, Time, Value};
 
 use super::NodeConfig;

@@ -1,7 +1,7 @@
 //! Renders the state of coordinators and services as text, JSON and state snapshots.
 
 use serde_json::{Value as Json, json};
-use sim_core::__private::StateSnapshot;
+use sim_core::observers::recording::StateSnapshot;
 
 use super::Member;
 use super::service::Database;

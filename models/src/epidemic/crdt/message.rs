@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use sim_core::__private::humanize;
 use sim_core::PayloadItem;
+use sim_core::records::debug_format::humanize;
 
 use super::state::Objects;
 use crate::epidemic::gossip::plumtree::message::Message as Told;

@@ -11,7 +11,7 @@
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 
-use sim_core::__private::StateSnapshot;
+use sim_core::observers::recording::StateSnapshot;
 use sim_core::{
     Call, Context, FileId, Node, PayloadItem, Peer, Reply, Request, RequestId, SyncId, SyncResult, Value,
 };

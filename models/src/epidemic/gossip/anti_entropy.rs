@@ -10,7 +10,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use sim_core::__private::{Gap, StateSnapshot, Topic, content_hash, counted};
+use sim_core::env::fingerprint::content_hash;
+use sim_core::observers::recording::StateSnapshot;
+use sim_core::records::progress::{Gap, Topic};
+use sim_core::types::number::counted;
 use sim_core::{Bytes, Call, Context, Describe, Node, NodeGroup, Peer, Reply, Request, SimDuration, Value};
 
 use crate::epidemic::gossip::rumor::Exchange;

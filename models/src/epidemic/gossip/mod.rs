@@ -3,11 +3,11 @@
 //! [`rumor`] spreads one rumor, in all variants of Demers et al. `anti_entropy` reconciles replicated databases.
 //! [`plumtree`] broadcasts over a tree built on partial views. `push_sum` computes an average.
 
-pub(crate) mod anti_entropy;
+pub mod anti_entropy;
 pub(crate) mod merkle;
-pub(crate) mod plumtree;
-pub(crate) mod push_sum;
-pub(crate) mod rumor;
+pub mod plumtree;
+pub mod push_sum;
+pub mod rumor;
 #[cfg(test)]
 mod tests;
 

@@ -8,7 +8,7 @@
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use sim_core::__private::{Gap, Topic};
+use sim_core::records::progress::{Gap, Topic};
 use sim_core::{Call, Context, Describe, Node, NodeGroup, Peer, SimDuration};
 
 use crate::epidemic::gossip::random_peer;

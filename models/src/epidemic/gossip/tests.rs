@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use sim_core::__private::{Effect, Effects, NodeHarness};
+use sim_core::nodes::Effect;
+use sim_core::nodes::test_harness::{Effects, NodeHarness};
 use sim_core::{ClockConfig, DiskConfig, Peer, ProcessorConfig, SimDuration};
 
 use super::rumor::node::{CallNumber, Message, RumorNode};

@@ -3,8 +3,8 @@
 //! The verdict "dead" is final in the paper. Only the periodic exchange of full states is certain to bring a live member
 //! back into every list. A deadline must leave time for two exchanges: one to tell the member, and one to spread its reply.
 
-use sim_core::__private::{Gap, Topic};
 use sim_core::Peer;
+use sim_core::records::progress::{Gap, Topic};
 
 use super::config::Swim;
 use super::members::Status;

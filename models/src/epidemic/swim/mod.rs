@@ -9,7 +9,7 @@
 //! encryption.
 
 pub(crate) mod config;
-pub(crate) mod formulas;
+pub mod formulas;
 mod liveness;
 mod memberlist;
 pub(crate) mod members;

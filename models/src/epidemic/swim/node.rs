@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sim_core::__private::StateSnapshot;
+use sim_core::observers::recording::StateSnapshot;
 use sim_core::{Context, Node, Peer, SimDuration, Time};
 
 use crate::epidemic::swim::config::{Choice, Lifeguard, Phases, Swim};

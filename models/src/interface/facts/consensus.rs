@@ -1,7 +1,7 @@
 //! Facts for the consensus diagram: replicated logs, elections and Byzantine nodes.
 
 use serde::Serialize;
-use sim_core::__private::content_hash;
+use sim_core::env::fingerprint::content_hash;
 use sim_core::{Peer, Time};
 
 use super::Fact;
@@ -22,8 +22,8 @@ use crate::interface::StateView;
 /// | [`Byzantine`], [`Falsehood`] | the liar and the lie |
 ///
 /// ```
-/// use models::StateView;
-/// use models::facts::{ReplicatedEntry, ReplicatedLog};
+/// use models::interface::StateView;
+/// use models::interface::facts::{ReplicatedEntry, ReplicatedLog};
 ///
 /// fn show(log: &[(u64, &str)], committed: u64, view: &mut StateView<'_>) {
 ///     view.show(&ReplicatedLog::new(log.len() as u64, committed));

@@ -10,7 +10,7 @@
 //! learned it from that message's sender.
 
 use serde::{Serialize, Serializer};
-use sim_core::__private::content_hash;
+use sim_core::env::fingerprint::content_hash;
 use sim_core::{Peer, SimDuration};
 
 use super::Fact;
@@ -19,8 +19,8 @@ use super::Fact;
 /// player remembers the earlier ones until the node crashes.
 ///
 /// ```
-/// use models::StateView;
-/// use models::facts::Knowledge;
+/// use models::interface::StateView;
+/// use models::interface::facts::Knowledge;
 ///
 /// /// `copies` counts the messages that brought the rumor.
 /// fn show(copies: u32, view: &mut StateView<'_>) {

@@ -1,8 +1,8 @@
 //! Facts for the diagram of logs and queues.
 
 use serde::Serialize;
-use sim_core::__private::content_hash;
 use sim_core::Peer;
+use sim_core::env::fingerprint::content_hash;
 
 use super::Fact;
 
@@ -10,8 +10,8 @@ use super::Fact;
 /// [`PartitionLeader`] and [`ConsumerOffset`] add.
 ///
 /// ```
-/// use models::StateView;
-/// use models::facts::PartitionReplica;
+/// use models::interface::StateView;
+/// use models::interface::facts::PartitionReplica;
 ///
 /// fn inspect(view: &mut StateView<'_>) {
 ///     // Partition 0 has ten records, of which eight are committed. Those from offset 6 on are of epoch 2.

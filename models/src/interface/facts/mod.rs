@@ -1,4 +1,4 @@
-//! Facts that a model shows for the diagrams of the player's lecture view, with [`StateView::show`](crate::StateView).
+//! Facts that a model shows for the diagrams of the player's lecture view, with [`StateView::show`](crate::interface::StateView).
 //!
 //! The player chooses the diagram by the kinds of facts that the nodes show, so every model can have any diagram. A
 //! fact holds until the node's next step that does not show it.

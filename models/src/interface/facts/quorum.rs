@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 
 use serde::Serialize;
-use sim_core::__private::content_hash;
+use sim_core::env::fingerprint::content_hash;
 use sim_core::{Key, Peer, Value};
 
 use super::Fact;
@@ -19,8 +19,8 @@ const ITEMS_MAX: usize = 6;
 ///
 /// ```
 /// use sim_core::{Key, Peer, Value};
-/// use models::StateView;
-/// use models::facts::{QuorumRound, QuorumSizes, ReplicaValue};
+/// use models::interface::StateView;
+/// use models::interface::facts::{QuorumRound, QuorumSizes, ReplicaValue};
 ///
 /// fn inspect(view: &mut StateView<'_>) {
 ///     let copy = ReplicaValue::new(Some(Key(0)), &Value::Int(7), (2, 0));

@@ -1,7 +1,9 @@
 //! Facts for the diagram of services.
 
 use serde::Serialize;
-use sim_core::__private::{Layer, Stack, State as BreakerState, content_hash};
+use sim_core::env::fingerprint::content_hash;
+use sim_core::policy::breaker::State as BreakerState;
+use sim_core::policy::{Layer, Stack};
 use sim_core::{Peer, Time};
 
 use super::Fact;
@@ -13,8 +15,8 @@ use super::Fact;
 /// callers report at a fixed interval. Without them, the diagram counts the recorded messages.
 ///
 /// ```
-/// use models::StateView;
-/// use models::facts::{Dependency, Instance, Occupancy};
+/// use models::interface::StateView;
+/// use models::interface::facts::{Dependency, Instance, Occupancy};
 ///
 /// fn inspect(view: &mut StateView<'_>) {
 ///     // An instance of `api` calls `db`. All of its four workers are busy, and seven requests wait.

@@ -1,8 +1,8 @@
 //! Facts for the rows on a service's card in the diagram of services: pools, locks, subscriptions and jobs.
 
 use serde::Serialize;
-use sim_core::__private::content_hash;
 use sim_core::SimDuration;
+use sim_core::env::fingerprint::content_hash;
 
 use super::Fact;
 
@@ -13,8 +13,8 @@ use super::Fact;
 /// deadlock.
 ///
 /// ```
-/// use models::StateView;
-/// use models::facts::HeldResource;
+/// use models::interface::StateView;
+/// use models::interface::facts::HeldResource;
 ///
 /// fn inspect(view: &mut StateView<'_>) {
 ///     // All ten connections are in use, and three requests wait for one.

@@ -1,6 +1,7 @@
 //! Accumulates samples of replicas: their differences, and the intervals in which they agreed on a value.
 
-use sim_core::__private::{ConvergedInterval, FxIndexMap, FxIndexSet, Record};
+use sim_core::collections::{FxIndexMap, FxIndexSet};
+use sim_core::records::{ConvergedInterval, Record};
 use sim_core::{Key, Measure, Peer, Time};
 
 use crate::interface::{Contents, Replicas};

@@ -11,7 +11,9 @@ mod watch;
 
 use std::ops::ControlFlow;
 
-use sim_core::__private::{AnyConfig, AnyNode, DynObserver, Record, TypedObserver};
+use sim_core::engine::nodes::any_node::{AnyConfig, AnyNode, TypedObserver};
+use sim_core::engine::observer::DynObserver;
+use sim_core::records::Record;
 use sim_core::{Disk, Node, NodeGroup, States, Time, Violation};
 
 use super::progress::{Observed, Scope};
@@ -26,8 +28,6 @@ pub use watch::{StopTrigger, Watch};
 /// Also defines the deprecated views, which requires `inspect`.
 macro_rules! built_in_model {
     () => {
-        $crate::compat::views::deprecated_views!();
-
         #[inline(never)]
         fn runnable(&self) -> &dyn $crate::interface::runnable::Runnable {
             self

@@ -1,6 +1,7 @@
 //! Samples of the nodes' state, during a run and at its end.
 
-use sim_core::__private::{Fact, Unready};
+use sim_core::records::Unready;
+use sim_core::records::audit::Fact;
 use sim_core::{Peer, SimDuration, States, Time};
 
 use crate::interface::capabilities::Probes;

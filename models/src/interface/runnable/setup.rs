@@ -2,7 +2,12 @@
 
 use std::sync::Arc;
 
-use sim_core::__private::{Change, EngineNode, Limits, LongLists, ProgressHandle, Refiner, WorldConfig};
+use sim_core::clients::Refiner;
+use sim_core::engine::WorldConfig;
+use sim_core::engine::limits::{Limits, ProgressHandle};
+use sim_core::engine::nodes::dispatch::EngineNode;
+use sim_core::faults::intervention::Change;
+use sim_core::records::shared_list::LongLists;
 use sim_core::{NodeGroup, World};
 
 /// Everything that a `World` needs besides its node groups. The caller has validated it.

@@ -3,7 +3,7 @@
 
 use std::ops::ControlFlow;
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{Time, Violation, World};
 
 use super::{ClusterSample, Ending, FinalState, SampleKind, Setup, Simulation, Watch};

@@ -4,7 +4,10 @@
 use std::hint::cold_path;
 use std::ops::ControlFlow;
 
-use sim_core::__private::{Effect, EngineNode, EventOutline, Outlined, Outliner, SimEvent, Step, observer};
+use sim_core::engine::nodes::dispatch::EngineNode;
+use sim_core::engine::observer::outline::{EventOutline, Outlined, Outliner};
+use sim_core::engine::observer::{self, SimEvent, Step};
+use sim_core::nodes::Effect;
 use sim_core::{Fingerprint, Observer, Time, Violation};
 
 /// An effect that a stop condition counts.
@@ -77,12 +80,7 @@ impl<'a> Watch<'a> {
 impl<N: EngineNode> Observer<N> for Watch<'_> {
     const WANTS_DETAILS: bool = false;
 
-    fn on_engine_event(
-        &mut self,
-        at: Time,
-        _: Fingerprint,
-        event: &SimEvent<'_, N>,
-    ) -> ControlFlow<Violation> {
+    fn before(&mut self, at: Time, _: Fingerprint, event: &SimEvent<'_, N>) -> ControlFlow<Violation> {
         if !self.wants_events {
             return ControlFlow::Continue(());
         }
@@ -99,7 +97,7 @@ impl<N: EngineNode> Observer<N> for Watch<'_> {
     }
 
     #[inline(always)]
-    fn on_engine_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
         if self.wants_steps {
             if let Some(outlined) = &mut self.outlined {
                 cold_path();

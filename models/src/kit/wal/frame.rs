@@ -9,7 +9,7 @@
 
 use std::ops::Range;
 
-use sim_core::__private::content_hash;
+use sim_core::env::fingerprint::content_hash;
 use xxhash_rust::xxh3::xxh3_64;
 
 /// Size of a frame header in bytes.

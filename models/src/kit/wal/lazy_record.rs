@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::fmt::Debug;
 use std::sync::Arc;
 
-use sim_core::__private::LazyBytes;
+use sim_core::env::disk::LazyBytes;
 
 use super::frame;
 use super::frame::{FrameLocation, Generation, Header, Kind};

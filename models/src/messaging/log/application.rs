@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use sim_core::__private::Connections;
+use sim_core::nodes::Connections;
 use sim_core::{Call, Context, Key, Node, Peer, Reply, Request, RequestId, SimDuration, Time, Value};
 
 use super::NodeConfig;

@@ -1,7 +1,7 @@
 //! Settings of a partitioned log, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
-use sim_core::__private::ClientConfig;
+use sim_core::clients::ClientConfig;
 use sim_core::{Describe, Rate, Routing, SimDuration};
 
 use super::cleanup::config::Cleanup;

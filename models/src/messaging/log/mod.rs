@@ -26,14 +26,14 @@
 mod application;
 pub(crate) mod batch;
 mod broker;
-pub(crate) mod cleanup;
+pub mod cleanup;
 mod config;
 mod connections;
 mod controller;
 mod facts;
 mod follower;
 pub(crate) mod groups;
-pub(crate) mod kafka;
+pub mod kafka;
 mod leader;
 pub(crate) mod message;
 pub(crate) mod metadata;
@@ -49,7 +49,7 @@ mod view;
 
 use std::sync::Arc;
 
-use sim_core::__private::ClientConfig;
+use sim_core::clients::ClientConfig;
 use sim_core::{
     Answer, Call, EpochName, Node, NodeGroup, Peer, Reply, RoleClass, SimDuration, Terminology, Time, Value,
 };

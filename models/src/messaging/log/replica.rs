@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use sim_core::__private::FxIndexMap;
+use sim_core::collections::FxIndexMap;
 use sim_core::{Key, Time, Value};
 
 use super::batch::{Batch, Entry, Record};

@@ -1,7 +1,7 @@
 //! Settings of a task queue, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
-use sim_core::__private::Backoff;
+use sim_core::policy::backoff::Backoff;
 use sim_core::{Describe, Distribution, Ratio, SimDuration};
 
 use crate::messaging::redelivery::Redelivery;

@@ -28,7 +28,7 @@ pub(crate) mod dispatch;
 mod hosted;
 pub(crate) mod message;
 pub(crate) mod mirror;
-pub(crate) mod rabbitmq;
+pub mod rabbitmq;
 mod store;
 pub(crate) mod task;
 mod view;
@@ -36,7 +36,8 @@ mod worker;
 
 use std::sync::Arc;
 
-use sim_core::__private::{Backoff, node_enum};
+use sim_core::nodes::node_enum;
+use sim_core::policy::backoff::Backoff;
 use sim_core::{Call, EpochName, FileId, NodeGroup, Peer, Terminology, Value};
 
 use crate::consensus::raft::{self, RaftConfig};

@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use sim_core::__private::{Connections, SharedList};
+use sim_core::nodes::Connections;
+use sim_core::records::shared_list::SharedList;
 use sim_core::{
     Call, Context, Node, Peer, Reply, Request, RequestId, SimDuration, SyncId, SyncResult, Value,
 };

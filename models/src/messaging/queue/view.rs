@@ -1,7 +1,7 @@
 //! Text and JSON descriptions of the state of brokers, workers and the store.
 
 use serde_json::{Value as Json, json};
-use sim_core::__private::StateSnapshot;
+use sim_core::observers::recording::StateSnapshot;
 use sim_core::{Disk, Peer};
 
 use super::{Broker, Member, Worker};

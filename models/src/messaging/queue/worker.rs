@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use sim_core::__private::Connections;
+use sim_core::nodes::Connections;
 use sim_core::{Call, Context, Node, Peer, Reply, Request, SimDuration, Time, Value};
 
 use super::NodeConfig;

@@ -4,7 +4,7 @@ use std::any::Any;
 use std::fmt::{self, Debug, Formatter};
 use std::hash::{Hash, Hasher};
 
-use sim_core::__private::humanize;
+use sim_core::records::debug_format::humanize;
 use sim_core::{Node, PayloadItem, Reply, Value};
 
 use super::{HEADER_BYTES, Message};

@@ -9,7 +9,8 @@ pub(crate) mod vocabulary;
 use std::fmt::{self, Debug, Formatter};
 use std::hash::{Hash, Hasher};
 
-use sim_core::__private::{humanize, trimmed};
+use sim_core::records::debug_format::humanize;
+use sim_core::types::number::trimmed;
 use sim_core::{Context, PayloadItem, Peer, SimDuration, Value};
 
 use crate::services::policy::{Outcome, Token};

@@ -1,7 +1,7 @@
 //! The vocabulary of the service model: the names of its node roles, marks (named events in a run's record) and message
 //! kinds.
 
-use sim_core::__private::node_enum::{count, join};
+use sim_core::nodes::node_enum::{count, join};
 
 use super::store::WORDS as ALL;
 use crate::interface::Vocabulary;

@@ -1,8 +1,10 @@
 //! The facts that a service node shows for the player's call graph.
 
 use super::{Role, ServiceNode};
-use crate::facts::{HeldAttempts, HeldResource, Instance, Occupancy, PeriodicJob, TopicSubscription};
 use crate::interface::StateView;
+use crate::interface::facts::{
+    HeldAttempts, HeldResource, Instance, Occupancy, PeriodicJob, TopicSubscription,
+};
 use crate::services::plan::resources::Session;
 use crate::services::plan::{Part, PartKind};
 use crate::services::runtime::caller::attempt_id;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::{Fact, FactKind, Subject};
+use sim_core::records::audit::{Fact, FactKind, Subject};
 use sim_core::{Peer, Time};
 
 use super::{Role, ServiceNode};

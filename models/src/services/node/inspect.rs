@@ -1,7 +1,9 @@
 //! Read-only views of a service node, for metrics and the player.
 
-use sim_core::__private::custom_policy::Decider;
-use sim_core::__private::{StateSnapshot, trimmed, with_group_name};
+use sim_core::observers::recording::StateSnapshot;
+use sim_core::policy::custom::decider::Decider;
+use sim_core::types::number::trimmed;
+use sim_core::types::peer::with_group_name;
 use sim_core::{Peer, Time};
 
 use super::{Role, ServiceNode};

@@ -18,7 +18,7 @@ mod wakes;
 use std::hint::cold_path;
 use std::sync::Arc;
 
-use sim_core::__private::{Connections, Tcp, Transit, UserNodes};
+use sim_core::nodes::{Connections, Tcp, Transit, UserNodes};
 use sim_core::{Node, PayloadItem, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time};
 
 use crate::services::messages::store::DbTimer;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::Subject;
+use sim_core::records::audit::Subject;
 use sim_core::{SimDuration, Time};
 
 use super::{Role, ServiceNode};

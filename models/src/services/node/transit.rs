@@ -1,7 +1,8 @@
 //! Tells the network which connection carries each message, and for which user it travels.
 
-use sim_core::__private::{Tcp, Transit, content_hash};
 use sim_core::Peer;
+use sim_core::env::fingerprint::content_hash;
+use sim_core::nodes::{Tcp, Transit};
 
 use crate::services::messages::address::{FIRST_PROXY_PORT, Port, process_of};
 use crate::services::messages::{DbCall, Message};

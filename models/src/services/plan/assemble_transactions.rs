@@ -1,6 +1,6 @@
 //! Turns effects, outbox calls, leases and periodic jobs into instructions.
 
-use sim_core::__private::Subject;
+use sim_core::records::audit::Subject;
 
 use super::assemble::Assembler;
 use super::program::Op;

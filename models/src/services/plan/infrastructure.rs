@@ -1,7 +1,7 @@
 //! The nodes of a graph that are no machines of their own, and the calls that have no connection.
 
-use sim_core::__private::Hosting;
 use sim_core::Peer;
+use sim_core::nodes::Hosting;
 
 use super::{Part, PartKind, Plan};
 use crate::interface::Cluster;

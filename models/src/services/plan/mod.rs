@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use indexmap::IndexSet;
-use sim_core::__private::UserLocation;
+use sim_core::nodes::UserLocation;
 use sim_core::{Peer, SimDuration};
 
 use crate::kit::hash::unit;

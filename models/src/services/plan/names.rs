@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Mutex;
 
-use sim_core::__private::Series;
+use sim_core::records::series::Series;
 
 /// Process-wide string interner. Metric names must be `&'static str`, but service names come from scenario files.
 static NAMES: Mutex<BTreeMap<String, &'static str>> = Mutex::new(BTreeMap::new());

@@ -234,7 +234,7 @@ impl Cache {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::Zipf;
+    use sim_core::env::random::zipf::Zipf;
     use sim_core::{Rng, SimDuration, Time};
 
     use super::{Cache, CacheConfig, Evict, Lookup};

@@ -5,13 +5,13 @@
 //! re-exported here. The server-side policies are defined here: queue disciplines, load shedding, deduplication and
 //! caches.
 
-pub(crate) mod cache;
+pub mod cache;
 pub(crate) mod dedup;
 pub(crate) mod eviction;
 pub(crate) mod queue;
-pub(crate) mod shed;
+pub mod shed;
 
-pub use sim_core::__private::{
-    Breaker, BreakerConfig, Call, CancelReason, Layer, Outcome, PolicyAction, PolicyActions, Stack,
-    State as BreakerState, TiedRequest, Token,
+pub use sim_core::policy::breaker::{Breaker, BreakerConfig, State as BreakerState};
+pub use sim_core::policy::{
+    Call, CancelReason, Layer, Outcome, PolicyAction, PolicyActions, Stack, TiedRequest, Token,
 };

@@ -1,8 +1,8 @@
 //! Load shedding: a server rejects work on arrival, before it costs anything. `super::queue` drops work later.
 
 use serde::{Deserialize, Serialize};
-use sim_core::__private::concurrency::Limit;
-use sim_core::__private::{ConcurrencyLimits, LimitConfig};
+use sim_core::policy::concurrency::{Limit, LimitConfig};
+use sim_core::policy::concurrency_limits::ConcurrencyLimits;
 use sim_core::{Describe, SimDuration, Time};
 
 /// Condition under which a server rejects work on arrival.

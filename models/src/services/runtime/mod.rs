@@ -1,7 +1,7 @@
 //! The state and behaviour of each role that a node can have, and of the calls that it makes.
 
 pub(crate) mod broker;
-pub(crate) mod caller;
+pub mod caller;
 mod cpu_shares;
 pub(crate) mod database;
 pub(crate) mod listener;

@@ -3,7 +3,7 @@
 
 use std::cmp::Ordering;
 
-use sim_core::__private::NearlySorted;
+use sim_core::collections::nearly_sorted::NearlySorted;
 use sim_core::{Peer, Time};
 
 use super::platform::kubelet::KubeletEvent;

@@ -5,7 +5,7 @@
 
 use std::hint::cold_path;
 
-use sim_core::__private::DEGRADED;
+use sim_core::records::history::DEGRADED;
 use sim_core::{Call, Reason, Reply, Request, RequestId, Time, TraceSpan, Value};
 
 use super::caller::Caller;

@@ -1,7 +1,7 @@
 //! The broker models that can carry a topic, and the validation of such a topic.
 
 use serde::{Deserialize, Serialize};
-use sim_core::__private::node_enum::{count, join};
+use sim_core::nodes::node_enum::{count, join};
 use sim_core::{Describe, Node, Terminology};
 
 use super::validation::{Refusal, refuse};

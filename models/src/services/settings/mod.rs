@@ -26,8 +26,8 @@ mod waits;
 
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
-use sim_core::__private::UserLocation;
-use sim_core::__private::custom_policy::CustomPolicy;
+use sim_core::nodes::UserLocation;
+use sim_core::policy::custom::settings::CustomPolicy;
 use sim_core::{Describe, Distribution, Ratio, SimDuration};
 
 use crate::services::policy::dedup::DedupConfig;

@@ -1,6 +1,7 @@
 //! Collects the calls, the custom policies and the warnings of all parts of a graph.
 
-use sim_core::__private::custom_policy::{CustomPolicy, Decision};
+use sim_core::policy::custom::decision::Decision;
+use sim_core::policy::custom::settings::CustomPolicy;
 
 use super::{Edge, Service, Step};
 use crate::interface::capabilities::Parts;

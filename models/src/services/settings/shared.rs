@@ -1,8 +1,8 @@
 //! The names under which calls share the state of their policies.
 
 use serde::{Deserialize, Serialize};
-use sim_core::__private::SharedKind;
 use sim_core::Describe;
+use sim_core::policy::stack::shared::SharedKind;
 
 use super::{Edge, Service};
 use crate::services::policy::Layer;

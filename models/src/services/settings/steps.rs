@@ -2,7 +2,7 @@
 
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
-use sim_core::__private::custom_policy::CustomPolicy;
+use sim_core::policy::custom::settings::CustomPolicy;
 use sim_core::{Describe, Distribution, FailureRules, Ratio, SimDuration};
 
 use super::balancer::BalancerConfig;

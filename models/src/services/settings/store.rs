@@ -74,13 +74,13 @@ macro_rules! for_each_store {
             /// A single server.
             Solo(crate::stores::solo::Solo),
             /// PostgreSQL under Patroni. One more node is its DCS.
-            Patroni(crate::Patroni),
+            Patroni(crate::stores::primary_backup::patroni::Patroni),
             /// Redis with Sentinel. The sentinels are further nodes. Services ask them for the primary.
-            Sentinel(crate::Sentinel),
+            Sentinel(crate::stores::redis::Sentinel),
             /// etcd.
-            Etcd(crate::Etcd),
+            Etcd(crate::consensus::raft::Etcd),
             /// ZooKeeper.
-            ZooKeeper(crate::ZooKeeper),
+            ZooKeeper(crate::consensus::zab::ZooKeeper),
         }
     };
 }

@@ -1,8 +1,7 @@
 //! Settings of topics and their subscriptions, with their validation.
 
 use serde::{Deserialize, Serialize};
-use sim_core::__private::Backoff;
-use sim_core::__private::compat::Frozen as _;
+use sim_core::policy::backoff::Backoff;
 use sim_core::{Describe, SimDuration};
 
 use super::broker::Broker;
@@ -72,7 +71,7 @@ pub struct Subscription {
     pub again_after: SimDuration,
     /// Time before a failed message is delivered again. Default: `redelivery_delay`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub backoff: Option<sim_core::settings::Backoff>,
+    pub backoff: Option<Backoff>,
     /// Whether a failed message keeps its slot of `concurrency` during the backoff, as when a consumer retries in a
     /// loop. Otherwise later messages overtake it. Default: true for a log, false for a task queue, and without a
     /// `broker` true if `concurrency` is 1.
@@ -133,10 +132,7 @@ impl Subscription {
     pub(crate) fn redelivery(&self) -> Redelivery {
         let is_unset = self.attempts.is_none() && self.again_after == SimDuration::ZERO;
         let delay = if is_unset { DEFAULT_BACKOFF } else { self.again_after };
-        Redelivery {
-            attempts: self.attempts,
-            backoff: self.backoff.map_or(Backoff::Fixed(delay), |released| released.thaw()),
-        }
+        Redelivery { attempts: self.attempts, backoff: self.backoff.unwrap_or(Backoff::Fixed(delay)) }
     }
 
     /// Returns whether a failed message keeps its slot during the backoff, in a topic without a broker.

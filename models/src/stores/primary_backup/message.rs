@@ -3,8 +3,8 @@
 use std::fmt;
 use std::sync::Arc;
 
-use sim_core::__private::humanize;
 use sim_core::PayloadItem;
+use sim_core::records::debug_format::humanize;
 
 use crate::kit::lease;
 use crate::kit::replicated_log::{Entry, Position};

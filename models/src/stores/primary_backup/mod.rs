@@ -22,7 +22,7 @@ pub(crate) mod config;
 mod database;
 mod failover;
 mod message;
-pub(crate) mod patroni;
+pub mod patroni;
 mod primary;
 mod replica;
 mod sentinel;
@@ -193,11 +193,11 @@ impl Sizing for Replication {
 }
 
 impl FaultWarnings for Replication {
-    fn warning(&self, cluster: &Cluster, fault: &sim_core::__private::Fault) -> Option<String> {
+    fn warning(&self, cluster: &Cluster, fault: &sim_core::faults::Fault) -> Option<String> {
         let Commit::Synchronous { replicas } = self.commit else { return None };
         // The primary and the lease service are no replicas.
         let has_spare = cluster.nodes > replicas.saturating_add(2);
-        (!has_spare && matches!(fault, sim_core::__private::Fault::Crash(_))).then(|| {
+        (!has_spare && matches!(fault, sim_core::faults::Fault::Crash(_))).then(|| {
             "writes block while a replica is down, as in Patroni's strict mode. In its plain mode, the primary goes on \
              alone: use `model: Patroni(synchronous_mode: true)`"
                 .into()

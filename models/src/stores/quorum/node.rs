@@ -5,7 +5,8 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use sim_core::__private::{FxIndexMap, StateSnapshot};
+use sim_core::collections::FxIndexMap;
+use sim_core::observers::recording::StateSnapshot;
 use sim_core::{Context, Node, PayloadItem, Peer, Request, SyncId, SyncResult, Time};
 
 use super::coordinator::PendingOp;

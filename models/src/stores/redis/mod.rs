@@ -19,7 +19,7 @@ mod tcp;
 
 use std::sync::Arc;
 
-use sim_core::__private::Connections;
+use sim_core::nodes::Connections;
 use sim_core::{
     Call, EpochName, Node, NodeGroup, PayloadItem, Peer, Request, RoleClass, SimDuration, SyncId, SyncResult,
     Terminology, Time,

@@ -1,10 +1,11 @@
 //! The checks of assertions and test commands. A violation ends its run at once, so these judge only the other runs.
 
-use checks::__private::{Check, Finished};
+use checks::properties::custom::{Check, Finished};
 use checks::verdict::{DetailedVerdict, pass, unknown};
-use models::__private::external::Unfinished;
+use models::interface::external::Unfinished;
 use serde::{Deserialize, Serialize};
-use sim_core::__private::{Record, counted};
+use sim_core::records::Record;
+use sim_core::types::number::counted;
 use sim_core::{Describe, Peer, SimDuration, Violation};
 
 use super::template::{CHECK, LOAD, Phase};

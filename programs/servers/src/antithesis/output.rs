@@ -1,7 +1,7 @@
 //! Reads the JSON that the SDKs write, one message in each line.
 
-use programs::__private::secrets;
-use programs::shortened;
+use programs::diagnosis::shortened;
+use programs::secrets;
 use serde::Deserialize;
 use serde_json::{Map, Value as Json};
 

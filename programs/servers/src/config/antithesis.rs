@@ -8,7 +8,6 @@ use super::{COUNT_MAX, ServerGroup, Servers, invalid};
 /// Assertions and test commands of Antithesis.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Antithesis {
     /// Sign that test commands may start. Default: `SetupComplete`.
     pub waits_for: SetupSign,

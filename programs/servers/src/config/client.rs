@@ -89,7 +89,6 @@ pub enum ServerClient {
 /// Requests for the functions of the workloads.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Exchanges {
     /// Prepares the data, and is repeated until it succeeds. For `Bank` it has `accounts` and `balance`. Default: none.
     pub init: Option<Exchange>,
@@ -111,7 +110,6 @@ pub struct Exchanges {
 /// A request, and the meaning of its reply.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Exchange {
     /// Template of a request without effect that goes first on the same connection. Its reply is `before`. Default:
     /// none.

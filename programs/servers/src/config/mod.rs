@@ -3,18 +3,18 @@
 mod antithesis;
 mod application;
 mod client;
-pub(crate) mod recipes;
+pub mod recipes;
 mod survival;
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize, Serializer};
-use sim_core::__private::Fault;
+use sim_core::faults::Fault;
 use sim_core::{Bytes, ConfigError, Describe, SimDuration};
 
 pub use antithesis::{Antithesis, ServerMount, SetupSign};
 pub use client::{Exchange, Exchanges, ServerClient};
-pub use models::__private::FileSystem;
+pub use models::interface::file_system::FileSystem;
 
 /// Maximum number of nodes, and of the CPUs that a server sees.
 const COUNT_MAX: u32 = 64;
@@ -23,7 +23,6 @@ const COUNT_MAX: u32 = 64;
 /// variables and files are Jinja templates with `name`, `address`, `index`, `nodes`, `groups`, `folder` and `env`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Servers {
     /// Kinds of nodes.
     pub groups: Vec<ServerGroup>,
@@ -92,7 +91,6 @@ pub struct Servers {
 /// Nodes that run the same commands.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct ServerGroup {
     /// Host name of all its nodes, and the start of each node's own: `db` for `db0`, `db1` and so on. Default: `n`.
     #[serde(default = "default_name")]
@@ -221,7 +219,6 @@ pub enum ServerWorkload {
 /// Limits of a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct ServerLimits {
     /// Real CPU time that a command may use before it waits again. Default: 20s.
     pub cpu: SimDuration,

@@ -1,6 +1,7 @@
 //! Checks the faults that a group lists under `survives`.
 
-use sim_core::__private::{Fault, Names};
+use sim_core::faults::Fault;
+use sim_core::faults::target::Names;
 use sim_core::{ConfigError, Crash};
 
 use super::{ServerGroup, invalid};

@@ -85,7 +85,10 @@ impl Function {
 /// Returns the answer to a call that succeeded with `result`, or what the result should have been.
 pub(crate) fn answer(call: &Call, workload: ServerWorkload, result: &Json) -> Result<Answer, String> {
     let wrong = |wanted: &str| {
-        format!("the result must be {wanted}, but is {}", programs::shortened(&result.to_string(), 100))
+        format!(
+            "the result must be {wanted}, but is {}",
+            programs::diagnosis::shortened(&result.to_string(), 100)
+        )
     };
     let list = |json: &Json| match json {
         Json::Null => Some(Value::List(Vec::new())),
@@ -118,12 +121,11 @@ fn scalar(json: &Json) -> Option<Value> {
     match json {
         Json::Null => Some(Value::Nil),
         Json::Number(number) => number.as_i64().map(Value::Int),
-        Json::String(text) => {
-            Some(text.trim().parse().map_or_else(
-                |_| programs::__private::secrets::masked_result(text).as_str().into(),
-                Value::Int,
-            ))
-        }
+        Json::String(text) => Some(
+            text.trim()
+                .parse()
+                .map_or_else(|_| programs::secrets::masked_result(text).as_str().into(), Value::Int),
+        ),
         _ => None,
     }
 }

@@ -10,8 +10,8 @@ use std::{fmt, io};
 
 use minijinja::value::Object;
 use minijinja::{Error, ErrorKind, Value};
-use programs::__private::secrets;
-use sim_core::__private::content_hash;
+use programs::secrets;
+use sim_core::env::fingerprint::content_hash;
 
 use crate::config::Servers;
 use env_file::Values;

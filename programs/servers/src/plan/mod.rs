@@ -11,9 +11,9 @@ use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use programs::__private::secrets;
+use programs::secrets;
 use serde_json::json;
-use sim_core::__private::content_hash;
+use sim_core::env::fingerprint::content_hash;
 use sim_core::{ConfigError, SimDuration};
 
 use crate::config::{Servers, invalid};
@@ -120,7 +120,7 @@ impl Plan {
         };
         let plan = Plan::filled(settings, nodes, &outside).and_then(complete);
         outside.declare_secrets(&text);
-        outside.hash().into_iter().for_each(programs::__private::admit_input);
+        outside.hash().into_iter().for_each(programs::consent::admit_input);
         plan.map_err(|error| invalid(error.path, secrets::masked(&error.message)))
     }
 
@@ -133,7 +133,7 @@ impl Plan {
         names.extend(
             settings.groups.iter().filter_map(|group| Some(format!("{}/*", group.template.as_ref()?))),
         );
-        let replacement = programs::__private::admit_cluster(digest, &names)
+        let replacement = programs::consent::admit_cluster(digest, &names)
             .map_err(|message| invalid("groups[0].command", message))?;
         if replacement.is_some() && self.nodes[0].versions.is_empty() {
             return Err(invalid(
@@ -152,7 +152,7 @@ impl Plan {
             let (number, group) = (node.group, &settings.groups[node.group]);
             let view = View::of(node, if group.runs_load { &homes } else { &[] });
             let mut record = |name: &str, path: &Path| {
-                self.binaries.insert(name.into(), programs::__private::admit_file(path)?);
+                self.binaries.insert(name.into(), programs::consent::admit_file(path)?);
                 Ok(())
             };
             for job in node.jobs() {
@@ -183,8 +183,8 @@ impl Plan {
             private.insert(real.map_err(|error| invalid("private", format!("cannot find {name}: {error}")))?);
         }
         let project = Project::of(folder, private).map_err(|reason| invalid("project", reason))?;
-        programs::__private::admit_input(content_hash(&project.hashes));
-        programs::__private::admit_place(project.layout());
+        programs::consent::admit_input(content_hash(&project.hashes));
+        programs::consent::admit_place(project.layout());
         for node in
             self.nodes.iter_mut().filter(|node| settings.project_of(&settings.groups[node.group]).is_some())
         {

@@ -7,7 +7,7 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use sim_core::__private::content_hash;
+use sim_core::env::fingerprint::content_hash;
 
 use super::installed::{self, NODE_MODULES, is_environment};
 use super::{FOLDER, Source};

@@ -192,7 +192,7 @@ impl Plan {
             }
             let setting = format!("groups[{}].template", node.group);
             let mut record = |name: &str, path: &Path| {
-                self.binaries.insert(name.into(), programs::__private::admit_file(path)?);
+                self.binaries.insert(name.into(), programs::consent::admit_file(path)?);
                 Ok(())
             };
             node.admit_templates(settings, outside, &setting, &mut record)

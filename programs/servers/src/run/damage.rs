@@ -2,9 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
-use programs::__private::secrets;
-use sim_core::__private::{DelegatedFault, Fault, LostChange};
+use programs::secrets;
 use sim_core::Time;
+use sim_core::faults::Fault;
+use sim_core::nodes::machine::{DelegatedFault, LostChange};
 use supervisor::{Damage, Loss};
 
 use super::diagnosis::Diagnosis;

@@ -2,9 +2,10 @@
 
 use std::io;
 
-use programs::__private::secrets;
-use programs::__private::{Breach, CRASH, report_of};
-use programs::shortened;
+use programs::diagnosis::{CRASH, shortened};
+use programs::secrets;
+use programs::signs::report_of;
+use programs::state::Breach;
 use sim_core::{Peer, Time, Violation};
 use supervisor::End;
 

@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddrV4;
 
-use sim_core::__private::{DelegatedFault, Fault, StallScope};
+use sim_core::faults::{Fault, StallScope};
+use sim_core::nodes::machine::DelegatedFault;
 use supervisor::Stalled;
 use transport::Packet;
 

@@ -8,8 +8,8 @@ use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
-use sim_core::__private::content_hash;
 use sim_core::SimDuration;
+use sim_core::env::fingerprint::content_hash;
 use supervisor::{Clocks, End, Image, Machine, Mount, MountSource};
 use tempfile::TempDir;
 

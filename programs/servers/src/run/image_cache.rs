@@ -5,9 +5,10 @@ use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
-use programs::__private::{Premise, secrets};
+use programs::inputs::Premise;
+use programs::secrets;
 use serde::{Deserialize, Serialize};
-use sim_core::__private::content_hash;
+use sim_core::env::fingerprint::content_hash;
 use supervisor::{Command, Image, Input};
 use tempfile::TempDir;
 

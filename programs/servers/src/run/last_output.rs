@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use programs::__private::ExceptionReader;
+use programs::exception::ExceptionReader;
 use sim_core::SimDuration;
 
 const LAST_LINES: usize = 12;

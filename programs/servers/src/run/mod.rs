@@ -23,9 +23,9 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use models::StateView;
-use programs::__private::secrets;
-use sim_core::__private::Unready;
+use models::interface::StateView;
+use programs::secrets;
+use sim_core::records::Unready;
 use sim_core::{Context, Node, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time, Violation};
 use supervisor::{Clocks, Machine, SyncOutcome, Ticket};
 use transport::Packet;

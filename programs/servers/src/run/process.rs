@@ -3,9 +3,10 @@
 use std::mem;
 use std::net::Ipv4Addr;
 
-use programs::__private::inspection::{self, Subject};
-use programs::__private::{secrets, take_log_lines};
-use programs::shortened;
+use programs::diagnosis::shortened;
+use programs::host::take_log_lines;
+use programs::inspection::{self, Subject};
+use programs::secrets;
 use supervisor::{Clocks, End, Machine, Process, Stalled};
 
 use super::Ctx;

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::{fs, io};
 
-use programs::__private::secrets;
+use programs::secrets;
 use serde_json::{Value as Json, json};
 use sim_core::{ConfigError, Time};
 use supervisor::{Image, Loss, Lost, Machine};

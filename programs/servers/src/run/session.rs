@@ -6,8 +6,8 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
-use programs::__private::Reports;
-use sim_core::__private::MachineEvent;
+use programs::state::Reports;
+use sim_core::nodes::machine::MachineEvent;
 use sim_core::{Crash, SimDuration};
 use supervisor::{Machine, Mount, MountSource, PowerLoss};
 use tempfile::TempDir;

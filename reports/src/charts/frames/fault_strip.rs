@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::Injection;
+use sim_core::records::Injection;
 
 use crate::draw::canvas::{Canvas, Paint, Rect};
 use crate::draw::chart::Chart;

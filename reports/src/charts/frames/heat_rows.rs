@@ -1,7 +1,7 @@
 //! Heat map with a row per node and time on the x axis, shared by the rumor and suspicion charts. Darker cells mean a
 //! larger fraction.
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 
 use crate::charts::studies::heatmap::shade;
 use crate::draw::canvas::{Canvas, Fill, Hatch, Paint, Rect};

@@ -4,7 +4,7 @@
 //! A segment is an interval in which the node's role, term and process state do not change. Lanes with many segments
 //! are downsampled to one per pixel, keeping the most important role.
 
-use sim_core::__private::Roles;
+use sim_core::records::terminology::Roles;
 
 use crate::data::lanes::{Lane, Lanes, ProcessState, Segment};
 use crate::draw::canvas::{Canvas, Fill, Hatch, Paint, Rect};

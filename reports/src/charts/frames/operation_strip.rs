@@ -2,8 +2,8 @@
 //! operations shows a marker for each; a row with many shows a histogram. A marker sits at the invocation time, with a
 //! line to the completion if known.
 
-use checks::__private::{InFlight, outcomes};
-use sim_core::__private::Record;
+use checks::metric::availability::in_flight::{InFlight, outcomes};
+use sim_core::records::Record;
 
 use crate::data::lanes::{completion_time, end_ns, outcome_kind};
 use crate::data::operations::Bins;

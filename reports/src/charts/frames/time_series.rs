@@ -3,7 +3,7 @@
 //! Each series has one (time, value) point per window. A line has a gap where its node reported nothing for several
 //! windows. Only the series with the highest peaks are drawn; the legend counts the rest.
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 
 use crate::charts::frames::fault_strip::FaultStrip;
 use crate::data::lanes::end_ns;

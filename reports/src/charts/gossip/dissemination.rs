@@ -7,8 +7,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use checks::__private::{HEARD, first_hearings};
-use sim_core::__private::{ProcessEvent, Record};
+use checks::metric::gossip::{HEARD, first_hearings};
+use sim_core::records::{ProcessEvent, Record};
 
 use crate::charts::frames::fault_strip::FaultStrip;
 use crate::charts::frames::heat_rows::{

@@ -1,6 +1,6 @@
 //! Charts the maximum and mean hop count of each broadcast along a broadcast tree.
 
-use checks::__private::broadcast_hops;
+use checks::metric::gossip::broadcast_hops;
 
 use crate::charts::frames::time_series::{ChartOptions, Line, over_time};
 use crate::data::Run;

@@ -1,7 +1,7 @@
 //! Charts infection curves over many seeds: the fraction of nodes reached over time, with bands for the middle 50% and
 //! 95% of runs.
 
-use checks::__private::{Curve, SpreadKind};
+use checks::metric::gossip::infection_curve::{Curve, SpreadKind};
 
 use crate::data::Distributions;
 use crate::draw::axis::Axis;
@@ -101,7 +101,7 @@ fn subtitle(curves: &[&Curve], since: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use checks::__private::{Curve, SpreadKind};
+    use checks::metric::gossip::infection_curve::{Curve, SpreadKind};
 
     use super::{POINTS, bands};
 

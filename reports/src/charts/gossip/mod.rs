@@ -2,5 +2,5 @@
 
 pub(crate) mod dissemination;
 pub(crate) mod hops;
-pub(crate) mod infection;
+pub mod infection;
 pub(crate) mod suspicions;

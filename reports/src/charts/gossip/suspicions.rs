@@ -4,8 +4,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use checks::__private::{Suspicion, suspicions};
-use sim_core::__private::{ProcessEvent, Record};
+use checks::metric::gossip::detection::{Suspicion, suspicions};
+use sim_core::records::{ProcessEvent, Record};
 
 use crate::charts::frames::fault_strip::FaultStrip;
 use crate::charts::frames::heat_rows::{
@@ -124,7 +124,7 @@ fn crash_detection(record: &Record, all: &[Suspicion], end: u64) -> Option<Crash
     let declared = record.measures.get("declared_dead")?;
     let crash = record.lives.iter().find(|change| change.life == ProcessEvent::Crashed)?;
     let node = i64::from(crash.node.raw());
-    let back = |change: &&sim_core::__private::ProcessChange| {
+    let back = |change: &&sim_core::records::ProcessChange| {
         change.node == crash.node && change.at > crash.at && change.life == ProcessEvent::Up
     };
     let until = record.lives.iter().find(back).map_or(end, |change| change.at.0);

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use checks::__private::{edges, measures_named};
-use sim_core::__private::Series;
+use checks::metric::services::{edges, measures_named};
+use sim_core::records::series::Series;
 
 use crate::charts::frames::time_series::{ChartOptions, Line, over_time};
 use crate::data::Run;

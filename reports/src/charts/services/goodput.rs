@@ -4,7 +4,8 @@
 //! On the diagonal, every request succeeds. A saturated system levels off, and a collapsing one falls. Later points are
 //! darker, which shows whether the system recovers along the same path when the load drops.
 
-use checks::__private::{Load, graph_stats, loads};
+use checks::metric::services::graph_stats;
+use checks::tables::{Load, loads};
 
 use crate::data::Run;
 use crate::draw::axis::Axis;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use checks::__private::{measures_named, service_of};
+use checks::metric::services::{measures_named, service_of};
 
 use crate::charts::frames::time_series::{ChartOptions, Line, highest, over_time};
 use crate::data::Run;

@@ -1,6 +1,6 @@
 //! Charts the requests that wait for each pool and lock over time.
 
-use checks::__private::{ResourceUse, resources};
+use checks::metric::services::resources::{ResourceUse, resources};
 
 use crate::charts::frames::time_series::{ChartOptions, Line, highest, over_time};
 use crate::data::Run;

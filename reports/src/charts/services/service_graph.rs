@@ -4,8 +4,9 @@
 //! A box's color is the error rate of the service's replies. An arrow's color is the error rate that the caller saw. A
 //! red box behind a pale arrow means that retries or fallbacks hid the errors.
 
-use checks::__private::{EdgeStats, GraphStats, graph_stats, service_of};
-use sim_core::__private::{Record, whole};
+use checks::metric::services::{EdgeStats, GraphStats, graph_stats, service_of};
+use sim_core::records::Record;
+use sim_core::types::number::whole;
 
 use crate::data::Run;
 use crate::draw::arrow::Arrow;

@@ -5,9 +5,9 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use checks::__private::{path, traces};
-use sim_core::__private::Record;
+use checks::metric::critical_path::{path, traces};
 use sim_core::TraceSpan;
+use sim_core::records::Record;
 
 use crate::data::Run;
 use crate::draw::axis::Axis;

@@ -74,7 +74,7 @@ fn panel(
             continue;
         }
         row(canvas, &chart, values, bottom);
-        let at = |share: f64| checks::__private::summary::percentile(values, share).unwrap_or(0.0);
+        let at = |share: f64| checks::stats::summary::percentile(values, share).unwrap_or(0.0);
         let unit = unit_suffix(unit);
         let text = format!("median {}{unit}, {} – {}", short(at(0.5)), short(at(0.025)), short(at(0.975)));
         canvas.text(
@@ -101,7 +101,7 @@ fn row(canvas: &mut Canvas, chart: &Chart, values: &[f64], bottom: f64) {
     columns.histogram(canvas, &bins, Paint::solid(Color(0xa9d2ef)));
     columns.horizontal_rule(canvas, 0.0, Paint::line(Color(0xb9c2cb), 1.0));
     let quantiles =
-        [0.025, 0.5, 0.975].map(|share| checks::__private::summary::percentile(values, share).unwrap_or(0.0));
+        [0.025, 0.5, 0.975].map(|share| checks::stats::summary::percentile(values, share).unwrap_or(0.0));
     let bracket = chart.strip(bottom - (ROW_HEIGHT - 9.0), ROW_HEIGHT - 9.0, 1.0);
     bracket.vertical_rule(canvas, quantiles[1], Paint::line(INK, 2.0));
     bracket.x_error_bar(canvas, quantiles, 1.0, 6.0, Paint::solid(BLUE).outlined(BLUE, 2.2));
@@ -109,7 +109,7 @@ fn row(canvas: &mut Canvas, chart: &Chart, values: &[f64], bottom: f64) {
 
 #[cfg(test)]
 mod tests {
-    use checks::__private::Better;
+    use checks::metric::descriptor::Better;
 
     use super::candidates;
     use crate::data::comparison::{ComparedMetric, ComparedPolicy, Comparison};

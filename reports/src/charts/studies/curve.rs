@@ -1,8 +1,8 @@
 //! Charts a metric over a setting, with 95% intervals and a line for each value of the other settings.
 
-use checks::__private::FailureRate;
-use checks::__private::metric::descriptor;
-use sim_core::__private::rounded_to;
+use checks::metric::descriptor;
+use checks::metric::failure_rate::FailureRate;
+use sim_core::types::number::rounded_to;
 
 use crate::data::curve::{Curve, CurvePoint, Curves, Line, Spacing};
 use crate::data::estimate::Estimate;

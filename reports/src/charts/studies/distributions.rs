@@ -4,7 +4,8 @@
 //! The heading gives the failure rate with its 95% binomial interval. Means are omitted because they hide the tails.
 //! Constant metrics and per-client metrics are skipped.
 
-use checks::__private::{Proportion, is_per_client};
+use checks::metric::is_per_client;
+use checks::stats::proportion::Proportion;
 
 use crate::data::{Distributions, MetricOverSeeds};
 use crate::draw::axis::Axis;
@@ -78,7 +79,7 @@ fn finite(metric: &MetricOverSeeds) -> Vec<f64> {
 
 /// Returns the nearest-rank quantile of a sorted list.
 fn quantile(sorted: &[f64], share: f64) -> f64 {
-    checks::__private::summary::percentile(sorted, share).expect("a distribution has values")
+    checks::stats::summary::percentile(sorted, share).expect("a distribution has values")
 }
 
 /// Returns the indexes of the failed runs, sorted and deduplicated.

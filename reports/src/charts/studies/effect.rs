@@ -1,8 +1,8 @@
 //! The effect plot of a paired comparison. For each metric and candidate, it shows the mean difference from the
 //! baseline, its 95% confidence interval, and how many runs each side won.
 
-use checks::__private::Better;
-use sim_core::__private::difference_with_interval;
+use checks::metric::descriptor::Better;
+use sim_core::types::number::difference_with_interval;
 
 use crate::data::comparison::{ComparedMetric, ComparedPolicy, Comparison, METRICS_MAX};
 use crate::draw::axis::Axis;
@@ -188,7 +188,7 @@ fn wins(canvas: &mut Canvas, better: Better, policy: &ComparedPolicy, worlds: u6
 
 #[cfg(test)]
 mod tests {
-    use checks::__private::Better;
+    use checks::metric::descriptor::Better;
 
     use super::{effect, is_gain};
     use crate::data::comparison::{ComparedMetric, ComparedPolicy, Comparison, METRICS_MAX};

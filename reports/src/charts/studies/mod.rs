@@ -4,7 +4,7 @@ pub(crate) mod candidates;
 pub(crate) mod capacity;
 pub(crate) mod courses;
 pub(crate) mod curve;
-pub(crate) mod distributions;
+pub mod distributions;
 pub(crate) mod effect;
 pub(crate) mod heatmap;
 pub(crate) mod load_curve;

@@ -8,10 +8,10 @@ mod sentence;
 pub(crate) mod stalls;
 mod steps;
 
-use checks::__private::findings::{Finding, Kind};
+use checks::findings::{Finding, Kind};
 use serde::Serialize;
-use sim_core::__private::Recording;
 use sim_core::Time;
+use sim_core::observers::recording::Recording;
 
 use crate::data::Run;
 

@@ -2,9 +2,15 @@
 
 use std::cmp::{max_by_key, min_by_key};
 
-use checks::__private::findings::{self, Finding, Kind};
-use checks::__private::{Downtime, Suspicion, first_hearings, outage, suspicions};
-use sim_core::__private::{FaultKind, Injection, ProcessChange, ProcessEvent, Record, Recording, Roles};
+use checks::findings::{self, Finding, Kind};
+use checks::metric::availability::downtime::Downtime;
+use checks::metric::availability::outage;
+use checks::metric::gossip::detection::{Suspicion, suspicions};
+use checks::metric::gossip::first_hearings;
+use sim_core::faults::FaultKind;
+use sim_core::observers::recording::Recording;
+use sim_core::records::terminology::Roles;
+use sim_core::records::{Injection, ProcessChange, ProcessEvent, Record};
 use sim_core::{Entry, Outcome, Peer, Reason, RoleClass, SimDuration, StatusChange, Time};
 
 use super::stalls::stalls;

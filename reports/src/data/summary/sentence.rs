@@ -1,8 +1,11 @@
 //! Summarizes a run in a sentence or two.
 
-use checks::__private::{first_hearings, outage, outcomes, resolution};
-use sim_core::__private::Record;
+use checks::metric::availability::in_flight::outcomes;
+use checks::metric::availability::outage;
+use checks::metric::gossip::first_hearings;
+use checks::metric::resolution;
 use sim_core::SimDuration;
+use sim_core::records::Record;
 
 use crate::data::Run;
 use crate::draw::number::{duration, percent, whole};

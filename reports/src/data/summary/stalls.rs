@@ -1,9 +1,10 @@
 //! The key moments of a service graph in which work stalls: a deadlock, or a subscription that falls behind.
 
-use checks::__private::findings::Kind;
-use checks::__private::{Progress, of_topics, resources};
-use sim_core::__private::Record;
+use checks::findings::Kind;
+use checks::metric::messaging::progress::{Progress, of_topics};
+use checks::metric::services::resources::resources;
 use sim_core::SimDuration;
+use sim_core::records::Record;
 
 use super::moments::Candidates;
 use crate::draw::number::whole;

@@ -5,10 +5,13 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use checks::__private::findings::{self, Finding, Kind};
+use checks::findings::{self, Finding, Kind};
 use checks::verdict::Witness;
 use serde::Serialize;
-use sim_core::__private::{Record, Recording, Roles, humanize_truncated};
+use sim_core::observers::recording::Recording;
+use sim_core::records::Record;
+use sim_core::records::debug_format::humanize_truncated;
+use sim_core::records::terminology::Roles;
 use sim_core::{Answer, Entry, Outcome, Peer, StatusChange, Time};
 
 use super::{Moment, category};

@@ -31,7 +31,7 @@ pub struct CoursePages<'a> {
     pub content: &'a Value,
     /// The engine of the players.
     pub engine: EngineLocation<'a>,
-    /// This program's build ID (`scenarios::build()`).
+    /// This program's build ID (`scenarios::format::build_id::build()`).
     pub build: &'a str,
 }
 

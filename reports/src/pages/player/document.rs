@@ -4,10 +4,13 @@
 
 use std::collections::BTreeSet;
 
-use checks::__private::findings;
+use checks::findings;
 use checks::verdict::Verdict;
 use serde::Serialize;
-use sim_core::__private::{Annotations, Fault, Injection, NodeInfo, ProcessEvent, Record, Recording, Roles};
+use sim_core::faults::Fault;
+use sim_core::observers::recording::{Annotations, Recording};
+use sim_core::records::terminology::Roles;
+use sim_core::records::{Injection, NodeInfo, ProcessEvent, Record};
 use sim_core::{Answer, Call, Entry, MicroOp, Operation, Outcome, PartitionShape, Peer, Time, Value};
 
 use super::Player;

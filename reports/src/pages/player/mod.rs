@@ -1,16 +1,16 @@
 //! The player: an interactive page for stepping through a run. This module converts a run to the player's JSON and
 //! bundles it with the scripts and styles from `reports/player/` into one file.
 
-pub(crate) mod course;
+pub mod course;
 mod document;
 mod pack;
 mod page;
-pub(crate) mod source;
+pub mod source;
 mod traffic;
 
 use serde_json::{Map, Value};
-use sim_core::__private::{Annotations, Recording};
 use sim_core::SimDuration;
+use sim_core::observers::recording::{Annotations, Recording};
 
 use crate::data::Run;
 use document::Document;

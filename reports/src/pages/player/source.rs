@@ -14,13 +14,12 @@ pub struct Source<'a> {
     pub text: &'a str,
     /// The run's setting overrides, each as `path=value`.
     pub overrides: &'a [String],
-    /// This program's build ID (`scenarios::build()`). The engine is embedded only if its build ID matches.
+    /// This program's build ID (`scenarios::format::build_id::build()`). The engine is embedded only if its build ID matches.
     pub build: &'a str,
 }
 
 /// The place where a page finds the engine that reruns its scenario.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum EngineLocation<'a> {
     /// In the page, if `cargo xtask engine` compiled the WebAssembly engine from this program's sources.
     #[default]

@@ -3,9 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use checks::__private::{SERVICE_MEASURES, select_percentile, window};
+use checks::metric::services::{SERVICE_MEASURES, window};
+use checks::stats::summary::select_percentile;
 use serde::Serialize;
-use sim_core::__private::{Record, Series};
+use sim_core::records::Record;
+use sim_core::records::series::Series;
 use sim_core::{Measure, Peer, Time};
 
 /// Maximum number of bins, apart from a last one that the end of the run cuts short.
@@ -101,7 +103,7 @@ fn percentiles(mut values: Vec<u64>) -> Option<[u64; 2]> {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::Record;
+    use sim_core::records::Record;
     use sim_core::{Measure, Peer, Time};
 
     use super::{Traffic, percentiles};

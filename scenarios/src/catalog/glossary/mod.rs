@@ -20,7 +20,6 @@ pub use page::glossary_page;
 
 /// A term of the glossary.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Term {
     /// The standard name, such as `stale read`.
     pub name: String,

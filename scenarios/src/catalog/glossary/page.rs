@@ -1,6 +1,6 @@
 //! Renders the glossary as Markdown, for `squall explain glossary` and the book.
 
-use checks::__private::anomalies::all_anomalies;
+use checks::consistency::anomalies::all_anomalies;
 
 use super::Term;
 

@@ -1,7 +1,7 @@
 //! Divides a run into intervals, and reduces events and samples to one value per interval.
 
-use checks::__private::window;
-use sim_core::__private::Record;
+use checks::metric::services::window;
+use sim_core::records::Record;
 use sim_core::{SimDuration, Time};
 
 use super::{Values, max};
@@ -127,7 +127,7 @@ impl Grid {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::Record;
+    use sim_core::records::Record;
     use sim_core::{SimDuration, Time};
 
     use super::Grid;

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use checks::__private::progress::percentile;
-use checks::__private::{IDENTITIES, measures_named, subscriptions, window};
-use sim_core::__private::Record;
+use checks::metric::IDENTITIES;
+use checks::metric::messaging::progress::{percentile, subscriptions};
+use checks::metric::services::{measures_named, window};
+use sim_core::records::Record;
 use sim_core::{Peer, SimDuration, Time};
 
 use super::{Curves, Grid, Values, max, mean};

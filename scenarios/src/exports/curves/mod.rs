@@ -6,7 +6,7 @@ mod nodes;
 pub(super) mod operations;
 mod services;
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 
 use super::columns::ColumnNames;
 

@@ -3,8 +3,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use checks::__private::{HEARD, first_hearings, measures_named, suspicions};
-use sim_core::__private::{ProcessEvent, Record};
+use checks::metric::gossip::detection::suspicions;
+use checks::metric::gossip::{HEARD, first_hearings};
+use checks::metric::services::measures_named;
+use sim_core::records::{ProcessEvent, Record};
 use sim_core::{Peer, Time};
 
 use super::{Curves, Grid};

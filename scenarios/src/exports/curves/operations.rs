@@ -1,8 +1,9 @@
 //! Curves of the clients' operations: rates by outcome, latency percentiles and stale reads.
 
-use checks::__private::summary::percentile;
-use checks::__private::{InFlight, staleness};
-use sim_core::__private::Record;
+use checks::consistency::weak::staleness;
+use checks::metric::availability::in_flight::InFlight;
+use checks::stats::summary::percentile;
+use sim_core::records::Record;
 use sim_core::{Call, Entry, Outcome, Reason, Time, Value};
 
 use super::{Curves, Grid, Values, mean};

@@ -3,9 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use checks::__private::{edges, measures_named, resources, service_of, window};
+use checks::metric::services::resources::resources;
+use checks::metric::services::{edges, measures_named, service_of, window};
 use indexmap::IndexSet;
-use sim_core::__private::{Record, Series};
+use sim_core::records::Record;
+use sim_core::records::series::Series;
 use sim_core::{Measure, Peer, Time};
 
 use super::{Curves, Grid, Values, max, mean};

@@ -4,7 +4,7 @@ use std::fmt;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 
-use checks::__private::{Check, Finished};
+use checks::properties::custom::{Check, Finished};
 use checks::verdict::DetailedVerdict;
 
 use super::CheckSpec;
@@ -48,7 +48,6 @@ impl<C: Check> AnyCheck for C {
 
 impl CustomCheck {
     /// Wraps a check. To use it in scenario files, also add it to the [`registry`](super::registry).
-    #[doc(hidden)]
     pub fn new<C: Check>(check: C) -> CustomCheck {
         CustomCheck { name: C::NAME, check: Arc::new(check) }
     }

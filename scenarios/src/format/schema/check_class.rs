@@ -1,6 +1,6 @@
 //! The class of each check, which decides what it requires and how hunts and the shrinker treat it.
 
-use models::__private::Promise;
+use models::interface::progress::Promise;
 use sim_core::SimDuration;
 
 use super::{CheckSpec, ModelSpec, Scenario};
@@ -66,7 +66,7 @@ impl CheckSpec {
 
     /// Returns whether the check is a safety property, which must hold under any faults. Availability and latency checks
     /// are not.
-    pub(crate) fn holds_under_any_faults(&self) -> bool {
+    pub fn holds_under_any_faults(&self) -> bool {
         matches!(
             self.class(),
             CheckClass::Values
@@ -77,7 +77,7 @@ impl CheckSpec {
     }
 
     /// Returns the promise that a check of progress requires of the model, and the check's deadline.
-    pub(crate) fn promise(&self) -> Option<(Promise, SimDuration)> {
+    pub fn promise(&self) -> Option<(Promise, SimDuration)> {
         match *self {
             CheckSpec::Commits(within) | CheckSpec::CatchesUp(within) => Some((Promise::Log, within)),
             CheckSpec::Learns(within) => Some((Promise::News, within)),
@@ -91,17 +91,17 @@ impl CheckSpec {
     }
 
     /// Returns whether the check requires progress once faults allow it. A hunt judges these beside the safety properties.
-    pub(crate) fn is_liveness(&self) -> bool {
+    pub fn is_liveness(&self) -> bool {
         matches!(self, CheckSpec::Recovers(_)) || self.class() == CheckClass::Progress
     }
 
     /// Returns whether the check bounds an aggregate over all operations: a success rate, a duration or a metric.
-    pub(crate) fn is_aggregate(&self) -> bool {
+    pub fn is_aggregate(&self) -> bool {
         matches!(self.class(), CheckClass::Objective | CheckClass::Metric)
     }
 
     /// Returns whether the check reads the model's audit trail, if there is one.
-    pub(crate) fn reads_audit_trail(&self) -> bool {
+    pub fn reads_audit_trail(&self) -> bool {
         matches!(
             self,
             CheckSpec::Durable(_)

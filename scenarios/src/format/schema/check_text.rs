@@ -1,8 +1,8 @@
 //! Serialization of checks in scenario files, both built-in checks and those that other crates register.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use sim_core::__private::Shape;
 use sim_core::Describe;
+use sim_core::types::describe::Shape;
 
 use super::registry::Entry;
 use super::{CheckSpec, registry};

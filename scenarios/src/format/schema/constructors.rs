@@ -1,9 +1,9 @@
 //! Constructors for building scenarios in code. They take the required settings and use the file format's defaults for
 //! the rest.
 
-use models::__private::check_prices;
-use models::Model;
-use sim_core::__private::LinkRngScope;
+use models::interface::Model;
+use models::interface::prices::check_prices;
+use sim_core::env::network::LinkRngScope;
 use sim_core::{ClockConfig, DiskConfig, Distribution, LinkConfig, ProcessorConfig, SimDuration, Time};
 
 use super::{ClusterSpec, Expect, LimitsSpec, ModelSpec, NetworkSpec, Prices, RunSpec, Scenario};
@@ -79,7 +79,7 @@ impl ClusterSpec {
 
 impl Prices {
     /// Validates the prices.
-    pub(crate) fn check(&self) -> Result<(), (&'static str, String)> {
+    pub fn check(&self) -> Result<(), (&'static str, String)> {
         check_prices(&[("node_hour", self.node_hour), ("region_gigabyte", self.region_gigabyte)])
     }
 }

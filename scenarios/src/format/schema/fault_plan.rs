@@ -1,7 +1,7 @@
 //! The fault plan of a scenario as the engine takes it, with a product's words for roles translated.
 
-use sim_core::__private::{Fault, FaultSpec, PlannedFault, Trigger, TriggerCondition};
 use sim_core::Target;
+use sim_core::faults::{Fault, FaultSpec, PlannedFault, Trigger, TriggerCondition};
 
 use super::Scenario;
 

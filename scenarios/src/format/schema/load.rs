@@ -1,7 +1,9 @@
 //! The field `load` of a scenario file: traffic by entry point. `format::short_forms` turns it into client groups.
 
 use serde::{Deserialize, Serialize};
-use sim_core::__private::{Arrivals, KeyDistribution, Member, Shape};
+use sim_core::clients::load::Arrivals;
+use sim_core::clients::workload::KeyDistribution;
+use sim_core::types::describe::{Member, Shape};
 use sim_core::{Describe, FailureRules, Load, Rate, SimDuration};
 
 use super::FILE_SHAPE;

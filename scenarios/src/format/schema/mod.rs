@@ -12,14 +12,19 @@ mod fault_plan;
 pub(crate) mod load;
 mod model;
 mod model_text;
-pub(crate) mod registry;
+pub mod registry;
 mod scenario_text;
 pub(crate) mod teaching;
 
-use models::__private::RuntimeSpec;
-use models::Cluster;
+use models::interface::Cluster;
+use models::interface::runtime::RuntimeSpec;
 use serde::{Deserialize, Serialize};
-use sim_core::__private::{Change, ClientConfig, LinkRngScope, PlannedFault, WorldConfig, identities};
+use sim_core::clients::ClientConfig;
+use sim_core::engine::WorldConfig;
+use sim_core::env::network::LinkRngScope;
+use sim_core::faults::PlannedFault;
+use sim_core::faults::intervention::Change;
+use sim_core::faults::planned::identities;
 use sim_core::{
     Bytes, ClockConfig, Describe, DiskConfig, Distribution, LinkConfig, NetworkConfig, NodeGroup,
     ProcessorConfig, Ratio, Schedule, SimDuration, Topology,
@@ -35,7 +40,6 @@ pub use teaching::FILE_SHAPE;
 /// A scenario: system, load, faults and checks.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, remote = "Self")]
-#[non_exhaustive]
 pub struct Scenario {
     /// Purpose of the scenario, in one sentence. Default: none.
     #[serde(default, alias = "description")]
@@ -216,7 +220,6 @@ pub enum Stop {
 /// A check, evaluated during a run or after it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, remote = "Self")]
-#[non_exhaustive]
 pub enum CheckSpec {
     /// Read your writes: within a session, no read is older than the session's own writes. In a service graph, it
     /// follows the reads of databases through caches and replicas.
@@ -446,7 +449,6 @@ impl CheckSpec {
     const SOMETIMES: &str = "sometimes ";
 
     /// Returns the mark that the check with this name waits for, if it is a `Sometimes` check.
-    #[doc(hidden)]
     #[must_use]
     pub fn sometimes_mark(name: &str) -> Option<&str> {
         name.strip_prefix(CheckSpec::SOMETIMES)
@@ -472,7 +474,7 @@ impl Scenario {
         identities(&self.faults)
     }
 
-    pub(crate) fn hosting(&self) -> sim_core::__private::Hosting {
+    pub(crate) fn hosting(&self) -> sim_core::nodes::Hosting {
         self.model.get().capabilities().hosting(&self.cluster.machines())
     }
 

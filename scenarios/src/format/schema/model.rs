@@ -5,11 +5,18 @@
 use std::any::Any;
 use std::fmt;
 use std::panic::{RefUnwindSafe, UnwindSafe};
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
-use models::__private::{Capabilities, External, Promise, Runnable, Runtime, SpanKind};
-use models::{Cluster, Delays, Knob, Model};
-use sim_core::__private::{ClientConfig, Contract, MethodNames};
+use models::interface::capabilities::Capabilities;
+use models::interface::external::External;
+use models::interface::progress::Promise;
+use models::interface::runnable::Runnable;
+use models::interface::runtime::Runtime;
+use models::interface::spans::SpanKind;
+use models::interface::{Cluster, Delays, Knob, Model};
+use sim_core::clients::ClientConfig;
+use sim_core::records::audit::Contract;
+use sim_core::records::terminology::MethodNames;
 use sim_core::{
     Call, ConfigError, ConsistencyLevel, NetworkConfig, SimDuration, Terminology, TraceSpan, Vocabulary,
 };
@@ -19,10 +26,6 @@ use sim_core::{
 pub struct ModelSpec {
     name: &'static str,
     model: Arc<dyn AnyModel>,
-    /// The settings as their released type, once [`ModelSpec::settings`] has converted them.
-    frozen: OnceLock<Option<Arc<dyn Any + Send + Sync>>>,
-    /// For `compat`: the scenario from which a frozen copy was made. It is no part of the model's text or equality.
-    pub(crate) origin: Option<Arc<super::Scenario>>,
 }
 
 // Settings are immutable data, so a panic cannot leave them inconsistent.
@@ -31,7 +34,7 @@ impl RefUnwindSafe for ModelSpec {}
 
 /// Object-safe version of `Model`. Nodes are type-erased, so the code that drives, traces and records runs is compiled
 /// only once.
-pub(crate) trait AnyModel: Any + fmt::Debug + Send + Sync + erased_serde::Serialize {
+pub trait AnyModel: Any + fmt::Debug + Send + Sync + erased_serde::Serialize {
     /// Returns the model's associated constants.
     fn constants(&self) -> ModelConstants;
     /// See [`Model::validate`].
@@ -51,7 +54,7 @@ pub(crate) trait AnyModel: Any + fmt::Debug + Send + Sync + erased_serde::Serial
     /// See [`Model::doubtful`].
     fn doubtful(&self) -> Option<(&'static str, String)>;
     /// See [`Model::doubtful_fault`].
-    fn doubtful_fault(&self, cluster: &Cluster, fault: &sim_core::__private::Fault) -> Option<String>;
+    fn doubtful_fault(&self, cluster: &Cluster, fault: &sim_core::faults::Fault) -> Option<String>;
     /// See [`Model::has_planned_stops`].
     fn has_planned_stops(&self) -> bool;
     /// See `Model::capabilities`.
@@ -83,10 +86,10 @@ pub(crate) trait AnyModel: Any + fmt::Debug + Send + Sync + erased_serde::Serial
 }
 
 /// The associated constants of a [`Model`].
-pub(crate) struct ModelConstants {
+pub struct ModelConstants {
     pub(crate) name: &'static str,
     pub(crate) levels: bool,
-    pub(crate) values: bool,
+    pub values: bool,
     pub(crate) replicated: bool,
     pub(crate) has_invariants: bool,
     pub(crate) message_kinds: &'static [&'static str],
@@ -104,9 +107,9 @@ pub(crate) struct InvalidSetting {
 }
 
 impl ModelSpec {
-    /// Wraps a model. To use it in scenario files, also [`register`](crate::register) it.
+    /// Wraps a model. To use it in scenario files, also [`register`](crate::format::schema::registry::register) it.
     pub fn new<M: Model>(model: M) -> ModelSpec {
-        ModelSpec { name: M::NAME, model: Arc::new(model), frozen: OnceLock::new(), origin: None }
+        ModelSpec { name: M::NAME, model: Arc::new(model) }
     }
 
     /// Returns the model's name, as written in scenario files.
@@ -119,54 +122,48 @@ impl ModelSpec {
     #[must_use]
     pub fn settings<M: Model>(&self) -> Option<&M> {
         let any: &dyn Any = &*self.model;
-        any.downcast_ref().or_else(|| {
-            let freeze = M::FREEZE.filter(|_| M::NAME == self.name)?;
-            self.frozen.get_or_init(|| Some(Arc::new(freeze(any)?))).as_deref()?.downcast_ref()
-        })
+        any.downcast_ref()
     }
 
     /// Returns the model if its nodes are processes outside Squall.
-    #[doc(hidden)]
     #[must_use]
     pub fn external(&self) -> Option<&dyn External> {
         self.model.capabilities().external
     }
 
     /// Returns the model if its nodes host async runtimes.
-    pub(crate) fn runtime(&self) -> Option<&dyn Runtime> {
+    pub fn runtime(&self) -> Option<&dyn Runtime> {
         self.model.capabilities().runtime
     }
 
     /// See [`External::faults_from`].
-    pub(crate) fn faults_from(&self) -> Option<(&'static str, SimDuration)> {
+    pub fn faults_from(&self) -> Option<(&'static str, SimDuration)> {
         self.external()?.faults_from()
     }
 
     /// See [`External::property`].
-    #[doc(hidden)]
     #[must_use]
     pub fn property<'m>(&self, mark: &'m str) -> Option<(&'m str, bool)> {
         self.external()?.property(mark)
     }
 
     /// Returns the number of the first nodes that stand for users, at which no search aims a fault.
-    pub(crate) fn user_nodes(&self) -> usize {
+    pub fn user_nodes(&self) -> usize {
         self.model.capabilities().clients.map_or(0, |rules| rules.user_nodes() as usize)
     }
 
     /// Returns the limit of this model's results that every report states, as a sentence.
-    #[doc(hidden)]
     #[must_use]
     pub fn caveat(&self) -> Option<&'static str> {
         self.external()?.caveat()
     }
 
     /// Returns the settings of which only a range is known.
-    pub(crate) fn unknowns(&self) -> Vec<models::__private::Unknown> {
+    pub fn unknowns(&self) -> Vec<models::interface::planning::Unknown> {
         self.get().capabilities().ranges.map_or_else(Vec::new, |ranged| ranged.unknowns())
     }
 
-    pub(crate) fn get(&self) -> &dyn AnyModel {
+    pub fn get(&self) -> &dyn AnyModel {
         &*self.model
     }
 }

@@ -1,8 +1,8 @@
 //! Serialization of models in scenario files, using the names and parsers in the registry.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use sim_core::__private::{Description, Shape};
 use sim_core::Describe;
+use sim_core::types::describe::{Description, Shape};
 
 use super::model::{ENUM, ModelSpec};
 use super::registry;

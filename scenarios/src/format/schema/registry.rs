@@ -8,17 +8,12 @@ use std::any::type_name;
 use std::collections::BTreeMap;
 use std::sync::{LazyLock, PoisonError, RwLock};
 
-use checks::__private::{Check, MetricSet, metric};
-#[cfg(feature = "coordination")]
-use models::__private as living;
-use models::__private::NodeCount;
-#[cfg(feature = "consensus")]
-use models::__private::pbft;
-#[cfg(feature = "messaging")]
-use models::__private::queue;
-use models::Model;
-use sim_core::__private::custom_policy::{self, NamedPolicy};
-use sim_core::__private::{Description, Member, Shape};
+use checks::metric;
+use checks::metric::custom::MetricSet;
+use checks::properties::custom::Check;
+use models::interface::{Model, NodeCount};
+use sim_core::policy::custom::registry::{self, NamedPolicy};
+use sim_core::types::describe::{Description, Member, Shape};
 use sim_core::{Describe as _, Terminology, Vocabulary, World};
 
 use super::CheckSpec;
@@ -29,9 +24,9 @@ use crate::syntax::{Node, ParseError, read_variant, variant_name};
 /// Declares the built-in models in the order in which they are listed to users, each with the Cargo feature that
 /// enables it.
 macro_rules! built_in_models {
-    ($($home:ident::$model:ident: $feature:literal,)*) => {
+    ($($model:ident in $($home:ident)::+: $feature:literal,)*) => {
         static MODELS: GlobalRegistry<ModelSpec> = GlobalRegistry::new(|| {
-            Registry::of(vec![$(#[cfg(feature = $feature)] built_in::<$home::$model>($feature)),*])
+            Registry::of(vec![$(#[cfg(feature = $feature)] built_in::<$($home)::+::$model>($feature)),*])
         });
 
         const FEATURES: &[(&str, &str)] = &[$((stringify!($model), $feature)),*];
@@ -39,37 +34,37 @@ macro_rules! built_in_models {
 }
 
 built_in_models! {
-    living::Contention: "coordination",
-    models::Crdt: "epidemic",
-    models::Service: "services",
-    models::Quorum: "stores",
-    models::Raft: "consensus",
-    models::Etcd: "consensus",
-    models::AntiEntropy: "epidemic",
-    models::Detectors: "epidemic",
-    models::Plumtree: "epidemic",
-    models::PushSum: "epidemic",
-    models::Rumor: "epidemic",
-    models::Swim: "epidemic",
-    models::Memberlist: "epidemic",
-    models::Solo: "stores",
-    models::Replication: "stores",
-    models::Patroni: "stores",
-    models::Sentinel: "stores",
-    models::LockService: "coordination",
-    models::Chain: "stores",
-    models::Paxos: "consensus",
-    models::Synod: "consensus",
-    models::PartitionedLog: "messaging",
-    models::Kafka: "messaging",
-    pbft::Pbft: "consensus",
-    models::Zab: "consensus",
-    models::ZooKeeper: "consensus",
-    queue::TaskQueue: "messaging",
-    models::RabbitMq: "messaging",
-    living::Transactions: "coordination",
-    programs::Program: "programs",
-    servers::Servers: "programs",
+    Contention in models::coordination::contention: "coordination",
+    Crdt in models::epidemic::crdt: "epidemic",
+    Service in models::services: "services",
+    Quorum in models::stores::quorum: "stores",
+    Raft in models::consensus::raft: "consensus",
+    Etcd in models::consensus::raft: "consensus",
+    AntiEntropy in models::epidemic::gossip::anti_entropy: "epidemic",
+    Detectors in models::epidemic::detector_benchmark: "epidemic",
+    Plumtree in models::epidemic::gossip::plumtree: "epidemic",
+    PushSum in models::epidemic::gossip::push_sum: "epidemic",
+    Rumor in models::epidemic::gossip::rumor: "epidemic",
+    Swim in models::epidemic::swim: "epidemic",
+    Memberlist in models::epidemic::swim: "epidemic",
+    Solo in models::stores::solo: "stores",
+    Replication in models::stores::primary_backup: "stores",
+    Patroni in models::stores::primary_backup::patroni: "stores",
+    Sentinel in models::stores::redis: "stores",
+    LockService in models::coordination::lock: "coordination",
+    Chain in models::stores::chain: "stores",
+    Paxos in models::consensus::paxos: "consensus",
+    Synod in models::consensus::paxos: "consensus",
+    PartitionedLog in models::messaging::log: "messaging",
+    Kafka in models::messaging::log::kafka: "messaging",
+    Pbft in models::consensus::pbft: "consensus",
+    Zab in models::consensus::zab: "consensus",
+    ZooKeeper in models::consensus::zab: "consensus",
+    TaskQueue in models::messaging::queue: "messaging",
+    RabbitMq in models::messaging::queue::rabbitmq: "messaging",
+    Transactions in models::coordination::transaction: "coordination",
+    Program in programs::config: "programs",
+    Servers in servers::config: "programs",
 }
 
 /// Built-in names that a release left free. Another crate's model or check with such a name replaces the built-in one,
@@ -83,19 +78,19 @@ static CHECKS: GlobalRegistry<CustomCheck> = GlobalRegistry::new(|| {
     let built_in = Vec::new();
     #[cfg(feature = "programs")]
     let built_in = [
-        check::<programs::Answered>(),
-        check::<programs::Echoes>(),
-        check::<programs::UniqueIds>(),
-        check::<programs::SetFull>(),
-        check::<programs::FinalSum>(),
-        check::<programs::Isolation>(),
-        check::<programs::KafkaLogs>(),
-        check::<programs::Challenge>(),
-        check::<programs::MajorityDecides>(),
-        check::<programs::MajorityServes>(),
-        check::<servers::Bank>(),
-        check::<servers::Assertions>(),
-        check::<servers::Commands>(),
+        check::<programs::checks::Answered>(),
+        check::<programs::checks::Echoes>(),
+        check::<programs::checks::UniqueIds>(),
+        check::<programs::checks::SetFull>(),
+        check::<programs::checks::FinalSum>(),
+        check::<programs::checks::Isolation>(),
+        check::<programs::checks::KafkaLogs>(),
+        check::<programs::checks::Challenge>(),
+        check::<programs::checks::MajorityDecides>(),
+        check::<programs::checks::MajorityServes>(),
+        check::<servers::bank::Bank>(),
+        check::<servers::antithesis::Assertions>(),
+        check::<servers::antithesis::Commands>(),
     ]
     .map(|(entry, reader)| (Entry { is_of_programs: true, ..entry }, reader))
     .into();
@@ -281,14 +276,14 @@ pub(crate) fn custom_checks() -> &'static Registry<CustomCheck> {
 /// Returns whether any custom models, checks, metrics or policies are registered.
 #[must_use]
 pub fn is_extended() -> bool {
-    MODELS.is_extended() || CHECKS.is_extended() || metric::is_extended() || custom_policy::is_extended()
+    MODELS.is_extended() || CHECKS.is_extended() || metric::is_extended() || registry::is_extended()
 }
 
 /// Returns whether all the model's code is built into Squall. Any model may run a registered policy.
 #[must_use]
 pub fn is_built_in(model: &ModelSpec) -> bool {
     models().find(model.name()).is_some_and(|entry| MODELS.is_built_in(entry) && !entry.is_of_programs)
-        && !custom_policy::is_extended()
+        && !registry::is_extended()
 }
 
 /// An extension that a crate can register: a [`Model`], a [`Check`], a [`MetricSet`] or a policy. `Kind` is inferred from the
@@ -313,10 +308,7 @@ pub struct OfPolicies;
 
 impl<M: Model> Extension<OfModels> for M {
     fn register() {
-        // The living type of a frozen copy is built in.
-        if M::FREEZE.is_none() {
-            MODELS.add("models", model::<M>());
-        }
+        MODELS.add("models", model::<M>());
         M::extend();
     }
 }
@@ -337,7 +329,7 @@ impl<S: MetricSet> Extension<OfMetrics> for S {
 
 impl<P: NamedPolicy> Extension<OfPolicies> for P {
     fn register() {
-        custom_policy::add::<P>();
+        registry::add::<P>();
     }
 }
 

@@ -2,8 +2,8 @@
 //! reads the text.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use sim_core::__private::Shape;
 use sim_core::Describe;
+use sim_core::types::describe::Shape;
 
 use super::Scenario;
 use super::load::LOAD;

@@ -5,7 +5,7 @@
 use std::borrow::Cow;
 
 use serde::{Deserialize, Serialize};
-use sim_core::__private::{Description, Shape};
+use sim_core::types::describe::{Description, Shape};
 use sim_core::{Describe, SimDuration};
 
 use crate::format::homework::{Prediction, Variants};

@@ -1,7 +1,7 @@
 //! Rewrites the text of a generated scenario, as in a capsule, with `load` in place of its client groups.
 
-use sim_core::__private::OperationKind;
 use sim_core::Describe as _;
+use sim_core::clients::workload::OperationKind;
 
 use super::client_groups::{RENAMED, SHARED, timeout_for};
 use super::entry_points::{calls_mut, name_of};

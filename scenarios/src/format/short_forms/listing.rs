@@ -1,7 +1,7 @@
 //! Lists the short forms that a loaded scenario's overrides can address, for `squall explain`.
 
-use sim_core::__private::Shape;
 use sim_core::Describe as _;
+use sim_core::types::describe::Shape;
 
 use super::{sets, traffic};
 use crate::format::schema::load::Traffic;

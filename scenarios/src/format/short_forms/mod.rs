@@ -20,7 +20,7 @@ pub(crate) use contract::contracted;
 pub(crate) use edges::apply;
 pub(crate) use listing::{ShortField, fields};
 
-use sim_core::__private::Shape;
+use sim_core::types::describe::Shape;
 
 use crate::format::schema::DEFAULT_NETWORK;
 use crate::syntax::{Diagnostic, Document};

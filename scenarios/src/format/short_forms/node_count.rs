@@ -1,8 +1,8 @@
 //! Derives `cluster.nodes` from the count that a model declares in [`Model::NODE_COUNT`], such as `brokers: 3`.
 //!
-//! [`Model::NODE_COUNT`]: models::Model::NODE_COUNT
+//! [`Model::NODE_COUNT`]: models::interface::Model::NODE_COUNT
 
-use models::__private::NodeCount;
+use models::interface::NodeCount;
 
 use crate::format::schema::{ModelSpec, registry};
 use crate::syntax::{Diagnostic, Document, Node, ParseError, read_at, read_node};

@@ -1,6 +1,6 @@
 //! The names under which the calls of an edge share the policies that one override has written.
 
-use sim_core::__private::Layer;
+use sim_core::policy::Layer;
 
 use crate::syntax::{Kind, Node, read_node};
 

@@ -10,7 +10,7 @@ use crate::format::schema::Scenario;
 pub struct FaultNames(Vec<Option<String>>);
 
 impl FaultNames {
-    pub(crate) fn of(scenario: &Scenario) -> FaultNames {
+    pub fn of(scenario: &Scenario) -> FaultNames {
         let Some(model) = scenario.model.external() else { return FaultNames::default() };
         let names = FaultNames(scenario.faults.iter().map(|fault| model.fault_name(fault)).collect());
         if names.0.iter().any(Option::is_some) { names } else { FaultNames::default() }
@@ -20,7 +20,7 @@ impl FaultNames {
         self.0.is_empty()
     }
 
-    pub(crate) fn own(&self, index: usize) -> Option<String> {
+    pub fn own(&self, index: usize) -> Option<String> {
         self.0.get(index)?.clone()
     }
 

@@ -5,17 +5,21 @@ mod text;
 
 use std::cell::LazyCell;
 
-use checks::__private::{Backlog, InFlight, Unfinished, is_open};
-use models::__private::PAST_RECORDED_LOAD;
+use checks::metric::availability::in_flight::{InFlight, is_open};
+use checks::metric::unfinished::{Backlog, Unfinished};
+use models::interface::PAST_RECORDED_LOAD;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use sim_core::__private::{Escape, Fault, PlannedFault, Record, Tcp};
+use sim_core::faults::{Fault, PlannedFault};
+use sim_core::nodes::Tcp;
+use sim_core::records::Record;
+use sim_core::records::escape::Escape;
 use sim_core::{Entry, Load, Peer, Target, Time};
 
 use crate::format::schema::Scenario;
 use crate::format::warnings::{Warning, links};
 use crate::runner::verdicts::load_interval;
-pub(crate) use fault_names::FaultNames;
+pub use fault_names::FaultNames;
 
 /// A reason for doubt. Faults are indexes into the scenario's `faults`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -255,7 +259,7 @@ fn of_faults(scenario: &Scenario, record: &Record) -> impl Iterator<Item = Cavea
 
 impl Caveat {
     /// Returns whether work arrived faster than the system finished it.
-    pub(crate) fn is_overload(&self) -> bool {
+    pub fn is_overload(&self) -> bool {
         matches!(self, Caveat::UnfinishedWork { overload: true, .. })
     }
 
@@ -285,7 +289,7 @@ impl Caveat {
     }
 
     /// Returns one caveat for each fault or service that this one names.
-    pub(crate) fn split(&self) -> Vec<Caveat> {
+    pub fn split(&self) -> Vec<Caveat> {
         if let Caveat::PastRecordedLoad { services } = self {
             return services
                 .iter()
@@ -371,7 +375,7 @@ impl Caveat {
     }
 
     /// Drops the faults from index `count` on. Returns `None` if the caveat was only about those.
-    pub(crate) fn of_first_faults(mut self, count: usize) -> Option<Caveat> {
+    pub fn of_first_faults(mut self, count: usize) -> Option<Caveat> {
         let Some(faults) = self.faults() else { return Some(self) };
         faults.retain(|fault| *fault < count);
         (!faults.is_empty()).then_some(self)

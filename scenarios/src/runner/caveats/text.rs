@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use sim_core::__private::{counted, milliseconds, whole};
 use sim_core::SimDuration;
+use sim_core::types::number::{counted, milliseconds, whole};
 
 use super::Caveat;
 use crate::format::warnings::BOOTS_AT_ONCE;

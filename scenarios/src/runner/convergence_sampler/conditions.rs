@@ -1,7 +1,8 @@
 //! Follows the faults of a run in progress, to tell which nodes are up and connected, and whether they owe progress.
 
-use models::__private::Promise;
-use sim_core::__private::{Fault, FaultKind, ProcessEvent, Record};
+use models::interface::progress::Promise;
+use sim_core::faults::{Fault, FaultKind};
+use sim_core::records::{ProcessEvent, Record};
 use sim_core::{Ratio, Time};
 
 const DISTURBED: &str = "a fault is in force that may hold it up; end it earlier, or raise `run.recovery`";

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sim_core::__private::Record;
+use sim_core::records::Record;
 use sim_core::{SimDuration, Time};
 
 /// A test of a record so far, at the given time.
@@ -10,10 +10,10 @@ type Test = dyn Fn(&Record, Time) -> bool + Send + Sync;
 
 /// Looks at a run at fixed simulated times, so the result is the same on any machine.
 #[derive(Clone)]
-pub(crate) struct EarlyEnd {
-    pub(crate) next: Time,
-    pub(crate) interval: SimDuration,
-    pub(crate) is_decided: Arc<Test>,
+pub struct EarlyEnd {
+    pub next: Time,
+    pub interval: SimDuration,
+    pub is_decided: Arc<Test>,
 }
 
 impl EarlyEnd {

@@ -7,14 +7,14 @@
 //! a few times. `progress` takes the samples of the liveness checks, and `early_end` those that can end a run.
 
 mod conditions;
-pub(crate) mod early_end;
+pub mod early_end;
 mod progress;
 
 use std::ops::ControlFlow;
 
-use checks::__private::backlog;
-use models::__private::{ClusterSample, Convergence, SampleKind, Simulation};
-use sim_core::__private::Record;
+use checks::consistency::workloads::backlog;
+use models::interface::runnable::{ClusterSample, Convergence, SampleKind, Simulation};
+use sim_core::records::Record;
 use sim_core::{Peer, SimDuration, Time};
 
 use crate::format::schema::{CheckSpec, Scenario};
@@ -35,7 +35,7 @@ const EVENTS_PER_OBJECT: u64 = 20;
 
 /// Samples the nodes' state during a run and accumulates the results for the record.
 #[derive(Default)]
-pub(crate) struct ReplicaSampler {
+pub struct ReplicaSampler {
     /// True to compare replicas periodically, and not only at the end.
     is_periodic: bool,
     /// Remaining times at which to sample for lost writes, latest first.

@@ -1,7 +1,10 @@
 //! Samples a protocol's progress for the checks `Commits`, `CatchesUp` and `Learns`. A run without them takes no sample.
 
-use models::__private::{Observed, Promise, Scope, Simulation};
-use sim_core::__private::{FxIndexMap, Gap, NewsProgress, Progress, ProgressSample, Record};
+use models::interface::progress::{Observed, Promise, Scope};
+use models::interface::runnable::Simulation;
+use sim_core::collections::FxIndexMap;
+use sim_core::records::Record;
+use sim_core::records::progress::{Gap, NewsProgress, Progress, ProgressSample};
 use sim_core::{LinkConfig, SimDuration, Time};
 
 use super::conditions::Conditions;

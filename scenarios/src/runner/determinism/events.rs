@@ -3,7 +3,10 @@
 use std::fmt;
 use std::ops::ControlFlow;
 
-use sim_core::__private::{AnyNode, NodeInput, SimEvent, Trace};
+use sim_core::engine::nodes::any_node::AnyNode;
+use sim_core::engine::nodes::dispatch::NodeInput;
+use sim_core::engine::observer::SimEvent;
+use sim_core::observers::trace::Trace;
 use sim_core::{Fingerprint, Observer, Peer, Time, Violation};
 
 /// The first event at which two runs with the same seed diverge.
@@ -81,7 +84,7 @@ fn summarize(at: Time, fingerprint: Fingerprint, happening: &SimEvent<'_, AnyNod
 pub(super) struct Recorder(Vec<EventSummary>);
 
 impl Observer<AnyNode> for Recorder {
-    fn on_engine_event(
+    fn before(
         &mut self,
         at: Time,
         fingerprint: Fingerprint,
@@ -116,7 +119,7 @@ impl<'a> Comparer<'a> {
 }
 
 impl Observer<AnyNode> for Comparer<'_> {
-    fn on_engine_event(
+    fn before(
         &mut self,
         at: Time,
         fingerprint: Fingerprint,
@@ -148,7 +151,7 @@ fn describe(at: Time, fingerprint: Fingerprint, happening: &SimEvent<'_, AnyNode
         description = format!("{what}{way}{}", line.peer);
     });
     // A trace never stops the run, so the result can be ignored.
-    let _ = trace.on_engine_event(at, fingerprint, happening);
+    let _ = trace.before(at, fingerprint, happening);
     drop(trace);
     description
 }

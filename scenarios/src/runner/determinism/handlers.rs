@@ -3,9 +3,12 @@
 use std::fmt;
 use std::ops::{ControlFlow, Range};
 
-use sim_core::__private::{
-    AnyMessage, AnyNode, AnyTimer, Effect, NodeInput, Record, SimEvent, Step, content_hash,
-};
+use sim_core::engine::nodes::any_node::{AnyMessage, AnyNode, AnyTimer};
+use sim_core::engine::nodes::dispatch::NodeInput;
+use sim_core::engine::observer::{SimEvent, Step};
+use sim_core::env::fingerprint::content_hash;
+use sim_core::nodes::Effect;
+use sim_core::records::Record;
 use sim_core::{Fingerprint, Observer, Peer, Time, Violation};
 
 use crate::format::escape::shortened;
@@ -82,7 +85,7 @@ impl HandlerLog {
 }
 
 impl Observer<AnyNode> for HandlerLog {
-    fn on_engine_event(
+    fn before(
         &mut self,
         at: Time,
         _: Fingerprint,
@@ -97,7 +100,7 @@ impl Observer<AnyNode> for HandlerLog {
         ControlFlow::Continue(())
     }
 
-    fn on_engine_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
         self.in_handler = false;
         let Some(call) = self.calls.last_mut() else { return ControlFlow::Continue(()) };
         for effect in step.effects {

@@ -9,9 +9,9 @@ mod handlers;
 use std::fmt;
 use std::ops::Range;
 
-use models::Model;
-use sim_core::__private::Record;
+use models::interface::Model;
 use sim_core::Time;
+use sim_core::records::Record;
 
 use crate::format::capsule::Capsule;
 use crate::format::limits;

@@ -1,6 +1,8 @@
 //! Decides whether a run may keep stand-ins for the long lists that its reads return.
 
-use sim_core::__private::{Limit, LongLists, OperationKind, Record, is_long_list};
+use sim_core::clients::workload::OperationKind;
+use sim_core::records::shared_list::{LongLists, is_long_list};
+use sim_core::records::{Limit, Record};
 
 use crate::format::schema::{CheckClass, CheckSpec, Scenario};
 

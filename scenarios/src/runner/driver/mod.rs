@@ -5,21 +5,25 @@
 
 pub(super) mod long_lists;
 #[cfg(feature = "programs")]
-pub(crate) mod sharing;
+pub mod sharing;
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use checks::__private::lost_writes;
-use models::__private::{
-    Acknowledged, ClusterSample, Ending, Observed, Runnable, SampleKind, Scope, Setup, Simulation,
-    StopTrigger, TypedRun, Watch,
+use checks::consistency::weak::reported_losses;
+use models::interface::progress::{Observed, Scope};
+use models::interface::runnable::{
+    ClusterSample, Ending, Runnable, SampleKind, Setup, Simulation, StopTrigger, TypedRun, Watch,
 };
-use models::SurvivingWrites;
-use sim_core::__private::{
-    AnyNode, Change, DynObserver, ErasedObserver, Outlined, Outliner, ProgressHandle, Record, Series,
-    SimEvent, Trace, TraceLine,
-};
+use models::interface::surviving_writes::{Acknowledged, SurvivingWrites};
+use sim_core::engine::limits::ProgressHandle;
+use sim_core::engine::nodes::any_node::AnyNode;
+use sim_core::engine::observer::outline::{Outlined, Outliner};
+use sim_core::engine::observer::{DynObserver, ErasedObserver, SimEvent};
+use sim_core::faults::intervention::Change;
+use sim_core::observers::trace::{Trace, TraceLine};
+use sim_core::records::Record;
+use sim_core::records::series::Series;
 use sim_core::{Fingerprint, LateReplies, Measure, Observer, Peer, SimDuration, Time, Violation, World};
 
 use crate::format::schema::{AnyModel, CheckSpec, Scenario, Stop};
@@ -47,7 +51,7 @@ impl<'a> From<Option<&'a Arc<ProgressHandle>>> for Demands<'a> {
 }
 
 /// Runs a scenario to the end. Other threads can follow its progress through `pulse`.
-pub(crate) fn run_to_end(scenario: &Scenario, seed: u64, pulse: Option<&Arc<ProgressHandle>>) -> Record {
+pub fn run_to_end(scenario: &Scenario, seed: u64, pulse: Option<&Arc<ProgressHandle>>) -> Record {
     run_until_decided(scenario, seed, pulse, None)
 }
 
@@ -57,7 +61,7 @@ pub(crate) fn run_for_summary(scenario: &Scenario, seed: u64, pulse: &Arc<Progre
 }
 
 /// Like [`run_to_end`], but `early_end` may end the run sooner.
-pub(crate) fn run_until_decided(
+pub fn run_until_decided(
     scenario: &Scenario,
     seed: u64,
     pulse: Option<&Arc<ProgressHandle>>,
@@ -162,7 +166,7 @@ pub(crate) fn drive(
 }
 
 /// Runs a scenario until `until` or its end, and returns the `World` at that point.
-pub(crate) fn drive_to(
+pub fn drive_to(
     scenario: &Scenario,
     model: &dyn AnyModel,
     seed: u64,
@@ -175,7 +179,7 @@ pub(crate) fn drive_to(
 }
 
 /// Like [`drive`], but records a panic as a violation that ends the run.
-pub(crate) fn drive_until_panic(
+pub fn drive_until_panic(
     scenario: &Scenario,
     model: &dyn AnyModel,
     seed: u64,
@@ -192,7 +196,7 @@ pub(crate) fn drive_until_panic(
 }
 
 /// Like [`drive_to`], but catches a panic and returns it, with the last node called.
-pub(crate) fn drive_to_panic(
+pub fn drive_to_panic(
     scenario: &Scenario,
     model: &dyn AnyModel,
     seed: u64,
@@ -239,7 +243,7 @@ fn advance_to_panic(
 struct LastCalled(Peer);
 
 impl Observer<AnyNode> for LastCalled {
-    fn on_engine_event(
+    fn before(
         &mut self,
         _: Time,
         _: Fingerprint,
@@ -327,12 +331,12 @@ impl Simulation for Erased<'_> {
 }
 
 /// Returns the names of a scenario's nodes.
-pub(crate) fn names(scenario: &Scenario, model: &dyn AnyModel) -> Vec<String> {
+pub fn names(scenario: &Scenario, model: &dyn AnyModel) -> Vec<String> {
     scenario.world_config(model.runnable().erased_groups(&scenario.cluster.machines()), 0).names().nodes
 }
 
 /// Creates a trace from time `from` on that calls a scenario's nodes and methods by their names.
-pub(crate) fn named_trace<F: FnMut(TraceLine)>(scenario: &Scenario, from: Time, emit: F) -> Trace<F> {
+pub fn named_trace<F: FnMut(TraceLine)>(scenario: &Scenario, from: Time, emit: F) -> Trace<F> {
     let model = scenario.model.get();
     Trace::new(names(scenario, model), from, emit).with_methods(model.methods())
 }
@@ -409,19 +413,20 @@ fn record(scenario: &Scenario, ending: Ending, looks: ReplicaSampler) -> Record 
     if let Some(SurvivingWrites { writes, acknowledged }) = last.survivors {
         let to_tuple = |acked: Acknowledged| (acked.write, acked.asked, acked.at);
         let acknowledged = acknowledged.map_or_else(
-            || lost_writes::acknowledged(&record.history.entries),
+            || reported_losses::acknowledged(&record.history.entries),
             |acked| acked.into_iter().map(to_tuple).collect::<Vec<_>>(),
         );
-        lost_writes::store_missing(&mut record, acknowledged, &writes);
+        reported_losses::store_missing(&mut record, acknowledged, &writes);
     }
     record
 }
 
 #[cfg(test)]
 mod tests {
-    use models::Model;
-    use sim_core::__private::{EventOutline, Outlined, Outliner, Record, StepOutline};
+    use models::interface::Model;
     use sim_core::Time;
+    use sim_core::engine::observer::outline::{EventOutline, Outlined, Outliner, StepOutline};
+    use sim_core::records::Record;
 
     use super::{drive, run_to_end, run_typed, run_with_message_log};
     use crate::format::schema::Scenario;
@@ -444,7 +449,7 @@ mod tests {
     fn a_typed_world_stops_at_the_same_event() {
         let loaded = load("gossip/million", &["cluster.nodes=300".to_string()]).expect("a scenario");
         let scenario = &loaded.scenario;
-        let typed = typed::<models::Rumor>(scenario);
+        let typed = typed::<models::epidemic::gossip::rumor::Rumor>(scenario);
         assert!(typed.ended < Time::ZERO + scenario.run.schedule().stop_at, "the run stops early");
         assert_eq!(typed, drive(scenario, scenario.model.get(), 7, Time::NEVER, None));
     }
@@ -468,7 +473,7 @@ mod tests {
         let set = ["faults=swarm", "run.duration=4s", "clients[0].count=1"].map(String::from);
         let loaded = load("raft/healthy", &set).unwrap_or_else(|reason| panic!("{reason}"));
         let (scenario, mut typed, mut any) = (&loaded.scenario, Outline::default(), Outline::default());
-        let model: &models::Raft = scenario.model.settings().expect("the scenario's model");
+        let model: &models::consensus::raft::Raft = scenario.model.settings().expect("the scenario's model");
         let watchers = (super::stop_at(scenario).outlined(&mut typed), super::ReplicaSampler::of(scenario));
         let record = run_typed(scenario, 7, None.into(), watchers, |run| Some(run.with_generic_loop(model)));
         assert!(record.expect("one version").effective_faults().next().is_some());
@@ -511,8 +516,10 @@ mod tests {
             let set = ["faults=swarm".to_string(), "run.limits.memory=3MB".to_string()];
             let loaded = load(name, &set).unwrap_or_else(|reason| panic!("{reason}"));
             let (scenario, model) = (&loaded.scenario, loaded.scenario.model.get());
-            let (typed, any) =
-                (typed::<models::Raft>(scenario), drive(scenario, model, 7, Time::NEVER, None));
+            let (typed, any) = (
+                typed::<models::consensus::raft::Raft>(scenario),
+                drive(scenario, model, 7, Time::NEVER, None),
+            );
             assert_eq!(typed.fingerprint, any.fingerprint, "{name}");
             assert_eq!((typed.events, typed.violation), (any.events, any.violation), "{name}");
         }

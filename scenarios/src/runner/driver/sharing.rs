@@ -1,6 +1,6 @@
 //! Leaves the programs' logs out of files that are made for sharing, if secrets are in use.
 
-use programs::__private::secrets;
+use programs::secrets;
 
 use crate::format::validated::ValidScenario;
 use crate::runner::{Outcome, RunOptions};

@@ -9,10 +9,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use sim_core::__private::{
-    AnyNode, ByzantineMode, Effect, EngineNode, Fault, FaultKind, NodeInput, PlannedFault, Record, Shape,
-    SimEvent, Step, Trigger, content_hash,
-};
+use sim_core::engine::nodes::any_node::AnyNode;
+use sim_core::engine::nodes::dispatch::{EngineNode, NodeInput};
+use sim_core::engine::observer::{SimEvent, Step};
+use sim_core::env::fingerprint::content_hash;
+use sim_core::faults::{ByzantineMode, Fault, FaultKind, PlannedFault, Trigger};
+use sim_core::nodes::Effect;
+use sim_core::records::Record;
+use sim_core::types::describe::Shape;
 use sim_core::{Crash, Describe, Fingerprint, Observer, Ratio, SimDuration, Target, Time, Violation};
 
 use super::{scenarios, shortened, valid};
@@ -35,12 +39,7 @@ impl BehaviourHash {
 }
 
 impl Observer<AnyNode> for BehaviourHash {
-    fn on_engine_event(
-        &mut self,
-        at: Time,
-        _: Fingerprint,
-        what: &SimEvent<'_, AnyNode>,
-    ) -> ControlFlow<Violation> {
+    fn before(&mut self, at: Time, _: Fingerprint, what: &SimEvent<'_, AnyNode>) -> ControlFlow<Violation> {
         match what {
             SimEvent::Work { node, work } => match work {
                 NodeInput::Boot => self.is_booting = true,
@@ -59,7 +58,7 @@ impl Observer<AnyNode> for BehaviourHash {
         ControlFlow::Continue(())
     }
 
-    fn on_engine_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
         if std::mem::take(&mut self.is_booting) {
             let disk = step.states.disk(step.node);
             let files = disk.iter().flat_map(|disk| disk.files().map(|file| disk.read_durable(file)));
@@ -95,7 +94,7 @@ fn samples(shape: Shape, span: SimDuration) -> Vec<String> {
         let one = |n: usize| parts.iter().map(|part| &*part[n % part.len()]).collect::<Vec<_>>().join(", ");
         (0..count).map(one).collect()
     };
-    let fields = |members: &[sim_core::__private::Member]| {
+    let fields = |members: &[sim_core::types::describe::Member]| {
         let required =
             members.iter().filter(|field| !field.is_optional() || field.shape.to_string() == "f64");
         let field =
@@ -115,7 +114,7 @@ fn samples(shape: Shape, span: SimDuration) -> Vec<String> {
         Shape::Tuple(parts) => joined(parts.iter().map(|part| samples(*part, span)).collect()),
         Shape::Fields(members) => fields(members),
         Shape::Named(describe) if describe().is_enum => {
-            let variant = |member: &sim_core::__private::Member| {
+            let variant = |member: &sim_core::types::describe::Member| {
                 let values = samples(member.shape, span).into_iter();
                 let name = member.name;
                 values

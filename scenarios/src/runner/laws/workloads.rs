@@ -1,7 +1,8 @@
 //! Tests that no model passes a run while silently ignoring an operation. Either the operation succeeds, loading
 //! rejects the scenario, or the `workload` check is inconclusive.
 
-use sim_core::__private::{ClientConfig, OperationKind};
+use sim_core::clients::ClientConfig;
+use sim_core::clients::workload::OperationKind;
 use sim_core::{Describe, Entry, Routing};
 
 use super::{scenarios, valid};

@@ -1,7 +1,9 @@
 //! The client groups that a new request imitates. The facts about them are updated group by group, so the cost of a
 //! request does not depend on the number of earlier ones.
 
-use sim_core::__private::{ClientConfig, OperationKind, Scripted, Values};
+use sim_core::clients::ClientConfig;
+use sim_core::clients::script::Scripted;
+use sim_core::clients::workload::{OperationKind, Values};
 use sim_core::{Load, Routing};
 
 use crate::format::unsupported_calls::issued;

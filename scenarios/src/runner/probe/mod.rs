@@ -2,7 +2,10 @@
 
 mod groups;
 
-use sim_core::__private::{ClientConfig, Layer, OperationKind, Scripted, Values};
+use sim_core::clients::ClientConfig;
+use sim_core::clients::script::Scripted;
+use sim_core::clients::workload::{OperationKind, Values};
+use sim_core::policy::Layer;
 use sim_core::{Load, Routing, SimDuration, Value};
 
 use crate::format::schema::Scenario;

@@ -1,7 +1,7 @@
 //! Turns the deadlocks in a run's record into a verdict.
 
 use checks::verdict::{Verdict, Witness};
-use sim_core::__private::{DeadlockReport, Record};
+use sim_core::records::{DeadlockReport, Record};
 
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::runner::verdicts::CheckResult;

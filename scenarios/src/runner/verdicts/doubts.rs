@@ -1,9 +1,9 @@
 //! Qualifies the passes that rest on less evidence than they seem to.
 
-use checks::__private::metric;
-use checks::Metrics;
+use checks::metric::{self, Metrics};
 use checks::verdict::Verdict;
-use sim_core::__private::{Record, whole};
+use sim_core::records::Record;
+use sim_core::types::number::whole;
 
 use super::{CheckResult, evidence};
 use crate::format::schema::{CheckSpec, Scenario};

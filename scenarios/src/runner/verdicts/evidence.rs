@@ -4,9 +4,11 @@ use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use checks::__private::{InFlight, vacuity};
+use checks::consistency::vacuity;
+use checks::metric::availability::in_flight::InFlight;
 use checks::verdict::Verdict;
-use sim_core::__private::{Fault, Injection, Record};
+use sim_core::faults::Fault;
+use sim_core::records::{Injection, Record};
 use sim_core::{Entry, Load, Time};
 
 use super::{CheckResult, phases};

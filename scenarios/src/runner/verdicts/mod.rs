@@ -5,19 +5,28 @@ pub(crate) mod doubts;
 mod evidence;
 mod initial;
 mod order;
-pub(crate) mod program;
+pub mod program;
 
 use std::ops::Range;
 
-use checks::__private::{
-    DeliveryGuarantee, Finished, Goal, Guarantee, KeyNames, NamedHistory, Retention, Trail, agreement,
-    bounds, consumed, convergence, delivery, durability, effects, keys, linearizability, liveness,
-    lost_update, properties, retained, sessions, staleness, vacuity,
-};
+use checks::consistency::audit::Trail;
+use checks::consistency::weak::sessions::{self, Guarantee};
+use checks::consistency::weak::{agreement, convergence, durability, lost_update, staleness};
+use checks::consistency::workloads::consumed::{self, DeliveryGuarantee};
+use checks::consistency::workloads::retained::{self, Retention};
+use checks::consistency::workloads::{delivery, effects};
+use checks::consistency::{linearizability, vacuity};
+use checks::histories::KeyNames;
+use checks::histories::key_names::NamedHistory;
+use checks::metric::{Metrics, Phases};
+use checks::properties::bounds::{self, Goal};
+use checks::properties::custom::Finished;
+use checks::properties::{self, liveness};
+use checks::query::keys;
 use checks::verdict::{self, DetailedVerdict, Verdict, Witness, unknown};
-use checks::{Metrics, Phases};
 use serde::Serialize;
-use sim_core::__private::{ClientConfig, Record};
+use sim_core::clients::ClientConfig;
+use sim_core::records::Record;
 use sim_core::{Entry, SimDuration, Time, Value};
 
 use crate::format::object_model::object_model;
@@ -40,7 +49,7 @@ pub struct CheckResult {
 }
 
 /// Returns the times at which the run's faults heal, its quiet period begins and its clients stop.
-pub(crate) fn phases(scenario: &Scenario) -> Phases {
+pub fn phases(scenario: &Scenario) -> Phases {
     let run = &scenario.run;
     let schedule = run.schedule();
     Phases {
@@ -51,7 +60,7 @@ pub(crate) fn phases(scenario: &Scenario) -> Phases {
 }
 
 /// Returns the interval during which the scenario's clients generate load.
-pub(crate) fn load_interval(scenario: &Scenario) -> Range<Time> {
+pub fn load_interval(scenario: &Scenario) -> Range<Time> {
     let stop_at = scenario.run.schedule().stop_at;
     let start = scenario.clients.iter().map(|group| group.start).min().unwrap_or_default();
     let stop = scenario.clients.iter().map(|group| group.stop.unwrap_or(stop_at)).max().unwrap_or(stop_at);
@@ -59,7 +68,7 @@ pub(crate) fn load_interval(scenario: &Scenario) -> Range<Time> {
 }
 
 /// Evaluates all of a scenario's checks on a finished run.
-pub(crate) fn run_checks(
+pub fn run_checks(
     scenario: &Scenario,
     record: &Record,
     (metrics, upper_bounds): (&Metrics, &Metrics),
@@ -344,7 +353,7 @@ pub(crate) fn as_expected<'s>(
     }
     let has_failed = |name: &str| checks.iter().any(|check| check.name == name && check.verdict.is_fail());
     // A process that stays down may be the very failure that the scenario shows with another check.
-    if has_failed(models::__private::external::CHECK)
+    if has_failed(models::interface::external::CHECK)
         && !matches!(expect, Expect::Violates { check, .. } if has_failed(check))
     {
         return false;

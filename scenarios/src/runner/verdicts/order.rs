@@ -1,10 +1,12 @@
 //! The checks `Sequential`, `Causal` and `CausalMemory`, and the histories that they cannot judge.
 
-use checks::__private::anomalies::describe_anomaly;
-use checks::__private::linearizability::{Model, Options, decide};
-use checks::__private::{NamedHistory, sequential, vacuity};
+use checks::consistency::anomalies::describe_anomaly;
+use checks::consistency::linearizability::{Model, Options, decide};
+use checks::consistency::vacuity;
+use checks::consistency::weak::sequential;
+use checks::histories::key_names::NamedHistory;
 use checks::verdict::{DetailedVerdict, Verdict, unknown, with_detail};
-use sim_core::__private::ClientConfig;
+use sim_core::clients::ClientConfig;
 use sim_core::{Answer, Call, Entry, History, Outcome, Value};
 
 use crate::format::object_model::object_model;

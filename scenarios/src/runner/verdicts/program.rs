@@ -1,9 +1,10 @@
 //! Turns the diagnosis of a broken program, or one that does not recover, into a verdict.
 
-use checks::__private::NO_RECOVERY;
+use checks::consistency::anomalies::NO_RECOVERY;
 use checks::verdict::{Verdict, Witness};
-use models::__private::external::{CHECK, FAILED, Unfinished};
-use sim_core::__private::{FaultKind, Injection, Record, Unready};
+use models::interface::external::{CHECK, FAILED, Unfinished};
+use sim_core::faults::FaultKind;
+use sim_core::records::{Injection, Record, Unready};
 use sim_core::{Time, Violation};
 
 use crate::format::schema::Scenario;
@@ -11,7 +12,7 @@ use crate::runner::caveats::Caveat;
 use crate::runner::verdicts::CheckResult;
 
 /// The name of the caveat of a run that has gone on after a failure.
-pub(crate) const IGNORED: &str = "ignored failures";
+pub const IGNORED: &str = "ignored failures";
 
 /// Returns the result of the check [`CHECK`], or of the one that the model names, if a program has ended the run. The
 /// run must not have reached one of the engine's limits.
@@ -20,7 +21,7 @@ pub(crate) fn broken(scenario: &Scenario, record: &Record) -> Option<CheckResult
 }
 
 /// Returns a run's unfinished test commands, each with its result once it counts as stuck.
-pub(crate) fn unfinished<'r>(
+pub fn unfinished<'r>(
     scenario: &'r Scenario,
     record: &'r Record,
 ) -> impl Iterator<Item = (Unfinished, CheckResult)> + 'r {
@@ -36,7 +37,7 @@ pub(crate) fn unfinished<'r>(
 }
 
 /// Returns the failure of a test command that has had enough time.
-pub(crate) fn stuck(scenario: &Scenario, record: &Record) -> Option<CheckResult> {
+pub fn stuck(scenario: &Scenario, record: &Record) -> Option<CheckResult> {
     let (rest, result) = unfinished(scenario, record).next()?;
     (record.ended.since(record.healed?) >= rest.limit).then_some(result)
 }
@@ -50,7 +51,7 @@ pub(crate) fn put(result: CheckResult, checks: &mut Vec<CheckResult>) {
 }
 
 /// Returns the failures among a run's marks after which it has gone on, or could have.
-pub(crate) fn ignorable<'m>(marks: impl IntoIterator<Item = &'m String>) -> impl Iterator<Item = &'m str> {
+pub fn ignorable<'m>(marks: impl IntoIterator<Item = &'m String>) -> impl Iterator<Item = &'m str> {
     marks.into_iter().filter_map(|mark| mark.strip_prefix(FAILED))
 }
 
@@ -111,10 +112,10 @@ pub(crate) fn judge_readiness(
 /// Withdraws the failures of a program that may have needed a call that the supervisor refused.
 #[cfg(feature = "programs")]
 pub(crate) fn excuse_refusals(record: &Record, checks: &mut [CheckResult]) {
-    let refused = programs::__private::refused_calls(record).join(", ");
+    let refused = programs::checks::refused_calls(record).join(", ");
     for check in checks.iter_mut().filter(|_| !refused.is_empty()) {
         let evidence = match &check.verdict {
-            Verdict::Fail(witness) if witness.anomaly != programs::__private::REPORT => witness.story.clone(),
+            Verdict::Fail(witness) if witness.anomaly != programs::diagnosis::REPORT => witness.story.clone(),
             Verdict::Unknown(reason) if check.name == CHECK => {
                 reason.lines().skip(1).map(String::from).collect()
             }
@@ -133,9 +134,8 @@ pub(crate) fn lapses(record: &Record, checks: &[CheckResult]) -> impl Iterator<I
     let is_failed = |name: &str| {
         checks.iter().any(|check| matches!(&check.verdict, Verdict::Fail(witness) if witness.anomaly == name))
     };
-    let expects_refusals =
-        programs::__private::expects_refusals(checks.iter().map(|check| check.name.as_str()));
-    let new = programs::__private::lapses(record, expects_refusals)
+    let expects_refusals = programs::checks::expects_refusals(checks.iter().map(|check| check.name.as_str()));
+    let new = programs::checks::lapses(record, expects_refusals)
         .into_iter()
         .filter(move |(name, _)| !is_failed(name));
     new.map(|(name, finding)| Caveat::Lapse { name, finding })

@@ -5,11 +5,11 @@
 
 pub(super) mod read;
 #[cfg(not(target_arch = "wasm32"))]
-pub(crate) mod write;
+pub mod write;
 #[cfg(not(target_arch = "wasm32"))]
 mod yaml;
 
-use sim_core::__private::{Member, Shape};
+use sim_core::types::describe::{Member, Shape};
 
 use crate::syntax::error::ParseError;
 use crate::syntax::tree::Node;
@@ -28,7 +28,7 @@ pub(super) fn document(_: &str, _: Shape) -> Result<Node, ParseError> {
 }
 
 /// Returns whether a shape has named fields.
-pub(crate) fn has_fields(shape: Shape) -> bool {
+pub fn has_fields(shape: Shape) -> bool {
     match shape {
         Shape::Fields(_) => true,
         Shape::Named(describe) => !describe().is_enum,

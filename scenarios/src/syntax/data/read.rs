@@ -1,7 +1,8 @@
 //! Turns plain data into the tree of a typed value. Leaves unknown names and wrong values to the deserializer, so that
 //! all notations have the same errors.
 
-use sim_core::__private::{Member, Shape, Spelling};
+use sim_core::types::describe::{Member, Shape};
+use sim_core::types::describe_notes::Spelling;
 
 use super::{has_fields, variant};
 use crate::syntax::error::ParseError;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Serialize, Serializer};
 use serde_json::Value;
-use sim_core::__private::Shape;
+use sim_core::types::describe::Shape;
 
 use super::{has_fields, variant};
 use crate::syntax::de::parse_integer;
@@ -12,7 +12,7 @@ use crate::syntax::tree::{Kind, Node};
 
 /// A value of YAML or JSON. A mapping has scalars as keys, and keeps their order.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Data {
+pub enum Data {
     /// Null, a boolean, a number or a string.
     Scalar(Value),
     List(Vec<Data>),
@@ -21,7 +21,7 @@ pub(crate) enum Data {
 
 impl Data {
     /// Converts a tree that is valid for `shape`.
-    pub(crate) fn of(node: &Node, shape: Shape) -> Data {
+    pub fn of(node: &Node, shape: Shape) -> Data {
         match (&node.kind, shape) {
             (Kind::Word(word), Shape::Optional(_)) if word == "None" => Data::Scalar(().into()),
             (Kind::Tuple(Some(name), items), Shape::Optional(inner))

@@ -1,7 +1,7 @@
 //! Tests of pools, locks and deadlocks.
 
-use scenarios::__private::Outcome;
-use scenarios::checks::verdict::Verdict;
+use checks::verdict::Verdict;
+use scenarios::runner::Outcome;
 
 use super::{ONCE, check, marks, replies, simulate, spans};
 

@@ -1,6 +1,6 @@
 //! Tests of randomly nested steps: every resource is released, and the reported deadlocks are the real ones.
 
-use scenarios::__private::Outcome;
+use scenarios::runner::Outcome;
 use sim_core::Rng;
 
 use super::held::deadlock;

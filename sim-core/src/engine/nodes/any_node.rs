@@ -10,7 +10,6 @@ use std::marker::PhantomData;
 use std::ops::ControlFlow;
 use std::rc::Rc;
 
-use crate::compat::released as compat;
 use crate::engine::nodes::dispatch::{EngineNode, NodeInput, NodeTraits};
 use crate::engine::observer::{CausalLink, DynObserver, ErasedObserver, Observer, SimEvent, Step};
 use crate::engine::{NodeGroup, World};
@@ -114,9 +113,6 @@ impl EngineNode for AnyNode {
     }
     fn start(config: &AnyConfig, ctx: &mut AnyContext<'_>) -> AnyNode {
         config.0.boot(ctx)
-    }
-    fn work(&mut self, work: compat::NodeInput<AnyNode>, ctx: &mut AnyContext<'_>) {
-        self.handle(work.into(), ctx);
     }
     fn handle(&mut self, work: NodeInput<AnyNode>, ctx: &mut AnyContext<'_>) {
         self.0.work(work, ctx);
@@ -489,9 +485,7 @@ impl<N: Node + 'static, O: Observer<N>> TypedObserver<N, O> {
 
 impl<N: Node + 'static, O: Observer<N>> Observer<AnyNode> for TypedObserver<N, O> {
     const ACTIVE: bool = O::ACTIVE;
-    crate::released_observer!(AnyNode);
-
-    fn on_engine_event(
+    fn before(
         &mut self,
         at: Time,
         fingerprint: Fingerprint,
@@ -501,20 +495,16 @@ impl<N: Node + 'static, O: Observer<N>> Observer<AnyNode> for TypedObserver<N, O
             return ControlFlow::Continue(());
         }
         let mut work = None;
-        self.0.on_engine_event(
-            at,
-            fingerprint,
-            &happening.with_node_type(|any| work.insert(downcast_input::<N>(any))),
-        )
+        self.0.before(at, fingerprint, &happening.with_node_type(|any| work.insert(downcast_input::<N>(any))))
     }
 
-    fn on_engine_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
         let timer = |timer| downcast_timer::<N>(&timer);
         let seen = if O::NODES_ONLY { &[] } else { step.effects };
         let effects = seen.iter().map(|effect| effect.clone().map(downcast::<N>, timer));
         let effects: Vec<EffectOf<N>> = effects.collect();
         let states = step.states.typed(AnyNode::get::<N>);
-        self.0.on_engine_step(&Step { at: step.at, node: step.node, effects: &effects, states })
+        self.0.after(&Step { at: step.at, node: step.node, effects: &effects, states })
     }
 
     fn involved(&self) -> Option<Involved> {

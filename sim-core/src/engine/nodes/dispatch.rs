@@ -7,7 +7,6 @@
 use std::fmt::Debug;
 use std::hash::Hash;
 
-use crate::compat::released as compat;
 use crate::engine::limits::TypeSizes;
 use crate::env::disk::{SyncId, SyncResult};
 use crate::env::fingerprint::content_hash;
@@ -26,19 +25,12 @@ pub trait EngineNode: Sized {
     type Timer: Clone + Eq + Debug + Hash;
 
     /// Returns the protocol's constants, given the configuration of any of its nodes.
-    #[doc(hidden)]
     fn manner(config: &Self::Config) -> NodeTraits;
     /// Boots a node.
     fn start(config: &Self::Config, ctx: &mut Context<'_, Self::Message, Self::Timer>) -> Self;
     /// Dispatches an input to the matching handler. Boots and planned stops have their own methods.
-    #[doc(hidden)]
-    fn handle(&mut self, input: NodeInput<Self>, ctx: &mut Context<'_, Self::Message, Self::Timer>) {
-        self.work(input.into(), ctx);
-    }
-    /// Like `handle`, for the released type of input.
-    fn work(&mut self, work: compat::NodeInput<Self>, ctx: &mut Context<'_, Self::Message, Self::Timer>);
+    fn handle(&mut self, input: NodeInput<Self>, ctx: &mut Context<'_, Self::Message, Self::Timer>);
     /// See [`Node::on_message`].
-    #[doc(hidden)]
     fn handle_message(
         &mut self,
         from: Peer,
@@ -48,17 +40,14 @@ pub trait EngineNode: Sized {
         self.handle(NodeInput::Message { from, message }, ctx);
     }
     /// See [`Node::on_timer`].
-    #[doc(hidden)]
     fn handle_timer(&mut self, timer: Self::Timer, ctx: &mut Context<'_, Self::Message, Self::Timer>) {
         self.handle(NodeInput::Timer(timer), ctx);
     }
     /// See [`Node::on_request`].
-    #[doc(hidden)]
     fn handle_request(&mut self, request: Request, ctx: &mut Context<'_, Self::Message, Self::Timer>) {
         self.handle(NodeInput::Request(request), ctx);
     }
     /// See [`Node::on_synced`].
-    #[doc(hidden)]
     fn handle_synced(
         &mut self,
         sync: SyncId,
@@ -68,18 +57,15 @@ pub trait EngineNode: Sized {
         self.handle(NodeInput::Synced(sync, result), ctx);
     }
     /// See [`Node::on_stop`].
-    #[doc(hidden)]
     fn handle_stop(&mut self, ctx: &mut Context<'_, Self::Message, Self::Timer>) -> Option<SimDuration> {
         let _ = ctx;
         None
     }
     /// See [`Node::heap_bytes`].
-    #[doc(hidden)]
     fn queued_bytes(&self) -> usize {
         0
     }
     /// See [`Node::on_silence`].
-    #[doc(hidden)]
     fn silence(
         &mut self,
         me: Peer,
@@ -91,35 +77,29 @@ pub trait EngineNode: Sized {
         None
     }
     /// See [`Node::on_delegated_fault`].
-    #[doc(hidden)]
     fn delegated_fault(&mut self) -> Option<Self::Timer> {
         None
     }
     /// See [`Node::locate_clients`].
-    #[doc(hidden)]
     fn note_client_zones(config: &Self::Config, zones: &[Option<&str>]) {
         let _ = (config, zones);
     }
     /// See [`Node::transit`].
-    #[doc(hidden)]
     fn way(config: &Self::Config, link: (Peer, Peer), message: &Self::Message) -> Transit {
         let _ = (config, link, message);
         Transit::default()
     }
     /// See [`Node::tcp`].
-    #[doc(hidden)]
     fn tcp_of(config: &Self::Config, link: (Peer, Peer), message: &Self::Message) -> Option<Tcp> {
         let _ = (config, link, message);
         None
     }
     /// See [`Node::keeps_connection`].
-    #[doc(hidden)]
     fn has_connection_of(&self, message: &Self::Message) -> bool {
         let _ = message;
         true
     }
     /// See [`Node::on_connection_lost`].
-    #[doc(hidden)]
     fn lose_connection(&mut self, to: Peer, message: &Self::Message) -> Option<Self::Timer> {
         let _ = (to, message);
         None
@@ -241,9 +221,6 @@ impl<N: Node> EngineNode for N {
     #[inline(always)]
     fn start(config: &Self::Config, ctx: &mut Context<'_, Self::Message, Self::Timer>) -> N {
         N::boot(config, ctx)
-    }
-    fn work(&mut self, work: compat::NodeInput<N>, ctx: &mut Context<'_, Self::Message, Self::Timer>) {
-        self.handle(work.into(), ctx);
     }
     #[inline(always)]
     fn handle(&mut self, work: NodeInput<N>, ctx: &mut Context<'_, Self::Message, Self::Timer>) {

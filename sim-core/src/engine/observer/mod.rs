@@ -4,11 +4,10 @@
 //! optional with `Option`. [`ErasedObserver`] uses dynamic dispatch, so that observers can share one compiled event
 //! loop.
 
-pub(crate) mod outline;
+pub mod outline;
 
 use std::ops::ControlFlow;
 
-use crate::compat::released as compat;
 use crate::engine::States;
 use crate::engine::nodes::dispatch::{EngineNode, NodeInput};
 use crate::env::fingerprint::Fingerprint;
@@ -133,42 +132,22 @@ pub trait Observer<N: EngineNode> {
     }
 
     /// Called before an event takes effect. `fingerprint` already includes the event.
+    #[inline(always)]
     fn before(
         &mut self,
         at: Time,
         fingerprint: Fingerprint,
-        event: &compat::SimEvent<'_, N>,
+        event: &SimEvent<'_, N>,
     ) -> ControlFlow<Violation> {
         let _ = (at, fingerprint, event);
         ControlFlow::Continue(())
     }
 
     /// Called after a handler has run. Returning a violation stops the run.
-    fn after(&mut self, step: &compat::Step<'_, N>) -> ControlFlow<Violation> {
+    #[inline(always)]
+    fn after(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
         let _ = step;
         ControlFlow::Continue(())
-    }
-
-    /// The engine calls this method, and Squall's own observers implement it. The default converts the event for `before`.
-    #[doc(hidden)]
-    #[inline]
-    fn on_engine_event(
-        &mut self,
-        at: Time,
-        fingerprint: Fingerprint,
-        event: &SimEvent<'_, N>,
-    ) -> ControlFlow<Violation> {
-        if Self::NODES_ONLY {
-            return ControlFlow::Continue(());
-        }
-        compat::SimEvent::with_frozen(event, |event| self.before(at, fingerprint, event))
-    }
-
-    /// Like `on_engine_event`, for `after`.
-    #[doc(hidden)]
-    #[inline]
-    fn on_engine_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
-        compat::Step::with_frozen(step, !Self::NODES_ONLY, |step| self.after(step))
     }
 
     /// Called with each causal link between events, if links are enabled.
@@ -201,22 +180,9 @@ pub trait DynObserver<N: EngineNode> {
         &mut self,
         at: Time,
         fingerprint: Fingerprint,
-        event: &compat::SimEvent<'_, N>,
-    ) -> ControlFlow<Violation>;
-    fn see_after(&mut self, step: &compat::Step<'_, N>) -> ControlFlow<Violation>;
-    #[doc(hidden)]
-    fn see_event(
-        &mut self,
-        at: Time,
-        fingerprint: Fingerprint,
         event: &SimEvent<'_, N>,
-    ) -> ControlFlow<Violation> {
-        compat::SimEvent::with_frozen(event, |event| self.see_before(at, fingerprint, event))
-    }
-    #[doc(hidden)]
-    fn see_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
-        compat::Step::with_frozen(step, true, |step| self.see_after(step))
-    }
+    ) -> ControlFlow<Violation>;
+    fn see_after(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation>;
     fn see_link(&mut self, link: CausalLink);
     fn see_involved(&self) -> Option<Involved> {
         None
@@ -231,23 +197,12 @@ impl<N: EngineNode, O: Observer<N>> DynObserver<N> for O {
         &mut self,
         at: Time,
         fingerprint: Fingerprint,
-        event: &compat::SimEvent<'_, N>,
+        event: &SimEvent<'_, N>,
     ) -> ControlFlow<Violation> {
         self.before(at, fingerprint, event)
     }
-    fn see_after(&mut self, step: &compat::Step<'_, N>) -> ControlFlow<Violation> {
+    fn see_after(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
         self.after(step)
-    }
-    fn see_event(
-        &mut self,
-        at: Time,
-        fingerprint: Fingerprint,
-        event: &SimEvent<'_, N>,
-    ) -> ControlFlow<Violation> {
-        self.on_engine_event(at, fingerprint, event)
-    }
-    fn see_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
-        self.on_engine_step(step)
     }
     fn see_link(&mut self, link: CausalLink) {
         self.link(link);
@@ -266,17 +221,16 @@ impl<N: EngineNode, O: Observer<N>> DynObserver<N> for O {
 pub struct ErasedObserver<'a, N: EngineNode>(pub &'a mut dyn DynObserver<N>);
 
 impl<N: EngineNode> Observer<N> for ErasedObserver<'_, N> {
-    crate::released_observer!(N);
-    fn on_engine_event(
+    fn before(
         &mut self,
         at: Time,
         fingerprint: Fingerprint,
         event: &SimEvent<'_, N>,
     ) -> ControlFlow<Violation> {
-        self.0.see_event(at, fingerprint, event)
+        self.0.see_before(at, fingerprint, event)
     }
-    fn on_engine_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
-        self.0.see_step(step)
+    fn after(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+        self.0.see_after(step)
     }
     fn link(&mut self, link: CausalLink) {
         self.0.see_link(link);
@@ -291,18 +245,9 @@ impl<N: EngineNode> Observer<N> for ErasedObserver<'_, N> {
 
 impl<N: EngineNode> Observer<N> for () {
     const ACTIVE: bool = false;
-    #[inline(always)]
-    fn on_engine_event(&mut self, _: Time, _: Fingerprint, _: &SimEvent<'_, N>) -> ControlFlow<Violation> {
-        ControlFlow::Continue(())
-    }
-    #[inline(always)]
-    fn on_engine_step(&mut self, _: &Step<'_, N>) -> ControlFlow<Violation> {
-        ControlFlow::Continue(())
-    }
 }
 
 impl<N: EngineNode, A: Observer<N>, B: Observer<N>> Observer<N> for (A, B) {
-    crate::released_observer!(N);
     const ACTIVE: bool = A::ACTIVE || B::ACTIVE;
     const WANTS_DETAILS: bool = A::WANTS_DETAILS || B::WANTS_DETAILS;
     #[inline(always)]
@@ -310,19 +255,19 @@ impl<N: EngineNode, A: Observer<N>, B: Observer<N>> Observer<N> for (A, B) {
         self.0.is_listening() || self.1.is_listening()
     }
     #[inline]
-    fn on_engine_event(
+    fn before(
         &mut self,
         at: Time,
         fingerprint: Fingerprint,
         event: &SimEvent<'_, N>,
     ) -> ControlFlow<Violation> {
-        self.0.on_engine_event(at, fingerprint, event)?;
-        self.1.on_engine_event(at, fingerprint, event)
+        self.0.before(at, fingerprint, event)?;
+        self.1.before(at, fingerprint, event)
     }
     #[inline(always)]
-    fn on_engine_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
-        self.0.on_engine_step(step)?;
-        self.1.on_engine_step(step)
+    fn after(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+        self.0.after(step)?;
+        self.1.after(step)
     }
     #[inline]
     fn link(&mut self, link: CausalLink) {
@@ -338,7 +283,6 @@ impl<N: EngineNode, A: Observer<N>, B: Observer<N>> Observer<N> for (A, B) {
 }
 
 impl<N: EngineNode, A: Observer<N>> Observer<N> for Option<A> {
-    crate::released_observer!(N);
     const ACTIVE: bool = A::ACTIVE;
     const WANTS_DETAILS: bool = A::WANTS_DETAILS;
     #[inline(always)]
@@ -346,19 +290,18 @@ impl<N: EngineNode, A: Observer<N>> Observer<N> for Option<A> {
         self.as_ref().is_some_and(A::is_listening)
     }
     #[inline]
-    fn on_engine_event(
+    fn before(
         &mut self,
         at: Time,
         fingerprint: Fingerprint,
         event: &SimEvent<'_, N>,
     ) -> ControlFlow<Violation> {
-        self.as_mut()
-            .map_or(ControlFlow::Continue(()), |observer| observer.on_engine_event(at, fingerprint, event))
+        self.as_mut().map_or(ControlFlow::Continue(()), |observer| observer.before(at, fingerprint, event))
     }
     #[inline(always)]
-    fn on_engine_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
         match self {
-            Some(observer) if A::ACTIVE => observer.on_engine_step(step),
+            Some(observer) if A::ACTIVE => observer.after(step),
             _ => ControlFlow::Continue(()),
         }
     }
@@ -377,7 +320,6 @@ impl<N: EngineNode, A: Observer<N>> Observer<N> for Option<A> {
 }
 
 impl<N: EngineNode, A: Observer<N>> Observer<N> for &mut A {
-    crate::released_observer!(N);
     const ACTIVE: bool = A::ACTIVE;
     const WANTS_DETAILS: bool = A::WANTS_DETAILS;
     #[inline(always)]
@@ -385,17 +327,17 @@ impl<N: EngineNode, A: Observer<N>> Observer<N> for &mut A {
         (**self).is_listening()
     }
     #[inline]
-    fn on_engine_event(
+    fn before(
         &mut self,
         at: Time,
         fingerprint: Fingerprint,
         event: &SimEvent<'_, N>,
     ) -> ControlFlow<Violation> {
-        (**self).on_engine_event(at, fingerprint, event)
+        (**self).before(at, fingerprint, event)
     }
     #[inline(always)]
-    fn on_engine_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
-        (**self).on_engine_step(step)
+    fn after(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+        (**self).after(step)
     }
     #[inline]
     fn link(&mut self, link: CausalLink) {

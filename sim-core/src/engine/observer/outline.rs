@@ -146,17 +146,12 @@ impl Outlined<'_> {
 }
 
 impl<N: EngineNode> Observer<N> for Outlined<'_> {
-    fn on_engine_event(
-        &mut self,
-        at: Time,
-        _: Fingerprint,
-        event: &SimEvent<'_, N>,
-    ) -> ControlFlow<Violation> {
+    fn before(&mut self, at: Time, _: Fingerprint, event: &SimEvent<'_, N>) -> ControlFlow<Violation> {
         self.0.event(at, EventOutline::of(event));
         ControlFlow::Continue(())
     }
 
-    fn on_engine_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
         self.step(step);
         ControlFlow::Continue(())
     }

@@ -223,28 +223,6 @@ fn a_source_that_the_file_owns_stays_until_it_is_read_or_does_not_fit() {
     assert_eq!(disk.read(0), b"abcd");
 }
 
-/// `Context::append_owed`, kept for programs written against 0.1.0, must give the same file and syncs as a lazy append.
-#[test]
-fn bytes_that_are_made_at_once_are_those_that_are_made_later() {
-    let (mut at_once, mut later) = (Disk::default(), Disk::default());
-    let (here, there) = (Later::default(), Arc::new(Later::default()));
-    for text in ["one ", "two "] {
-        here.0.lock().expect("nobody panicked").extend_from_slice(text.as_bytes());
-        at_once.append_eager(0, &here, text.len());
-        there.0.lock().expect("nobody panicked").extend_from_slice(text.as_bytes());
-        later.append_later(0, &there, text.len());
-        if text == "one " {
-            let syncs = [at_once.begin_sync(), later.begin_sync()];
-            at_once.complete_sync(syncs[0]);
-            later.complete_sync(syncs[1]);
-        }
-    }
-    assert_eq!((at_once.read(0), later.read(0)), (&b"one two "[..], &b"one two "[..]));
-    at_once.crash();
-    later.crash();
-    assert_eq!((at_once.read(0), later.read(0)), (&b"one "[..], &b"one "[..]));
-}
-
 /// A lazy byte source that counts how often the file's buffer has moved or been copied.
 #[derive(Debug, Default)]
 struct Moved {

@@ -10,7 +10,7 @@ mod compiled_link;
 mod counters;
 pub(crate) mod counts;
 mod impairment;
-pub(crate) mod link;
+pub mod link;
 mod message_overrides;
 mod packets;
 pub(crate) mod partition;

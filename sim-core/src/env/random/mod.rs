@@ -8,10 +8,10 @@
 //! We avoid the samplers of `rand` and `rand_distr`, whose values may change between versions and build features. See
 //! `distribution` for ours.
 
-pub(crate) mod distribution;
+pub mod distribution;
 pub(crate) mod fast;
 mod normal;
-pub(crate) mod zipf;
+pub mod zipf;
 
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Infallible, Rng as _, SeedableRng, TryRng, utils};

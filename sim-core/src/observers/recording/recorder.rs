@@ -224,18 +224,11 @@ impl Recorder<&dyn Fn(&AnyNode, &mut StateSnapshot)> {
 }
 
 impl<N: EngineNode, L: FnMut(&N, &mut StateSnapshot)> Observer<N> for Recorder<L> {
-    crate::released_observer!(N);
-
     fn has_stopped(&self) -> bool {
         self.recording.is_cut && self.stops_run
     }
 
-    fn on_engine_event(
-        &mut self,
-        at: Time,
-        _: Fingerprint,
-        event: &SimEvent<'_, N>,
-    ) -> ControlFlow<Violation> {
+    fn before(&mut self, at: Time, _: Fingerprint, event: &SimEvent<'_, N>) -> ControlFlow<Violation> {
         if self.recording.events.len() >= self.range.events && at > self.last.0 {
             (self.recording.until, self.recording.is_cut) = (self.last.0, true);
             return if self.stops_run { observer::stop(at) } else { ControlFlow::Continue(()) };
@@ -256,7 +249,7 @@ impl<N: EngineNode, L: FnMut(&N, &mut StateSnapshot)> Observer<N> for Recorder<L
         ControlFlow::Continue(())
     }
 
-    fn on_engine_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
         if self.recording.is_cut {
             return ControlFlow::Continue(());
         }

@@ -200,9 +200,7 @@ pub(crate) fn process_event_name(life: ProcessEvent) -> &'static str {
 }
 
 impl<N: EngineNode, F: FnMut(TraceLine)> Observer<N> for Trace<F> {
-    crate::released_observer!(N);
-
-    fn on_engine_event(
+    fn before(
         &mut self,
         at: Time,
         _: crate::env::fingerprint::Fingerprint,
@@ -241,7 +239,7 @@ impl<N: EngineNode, F: FnMut(TraceLine)> Observer<N> for Trace<F> {
         ControlFlow::Continue(())
     }
 
-    fn on_engine_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
         for effect in step.effects {
             self.next = self.links.effect(step.node, effect);
             if step.at >= self.from {

@@ -3,11 +3,11 @@
 //! `interface` has the trait, and `inputs` the facts that it reads. `settings` names an implementation: `expressions`, or
 //! a type in the `registry`. Each client or node runs its policy through a `decider`.
 
-pub(crate) mod decider;
-pub(crate) mod decision;
+pub mod decider;
+pub mod decision;
 mod expressions;
-pub(crate) mod inputs;
-pub(crate) mod interface;
+pub mod inputs;
+pub mod interface;
 mod number;
-pub(crate) mod registry;
-pub(crate) mod settings;
+pub mod registry;
+pub mod settings;

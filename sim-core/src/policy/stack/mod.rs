@@ -14,7 +14,7 @@ mod inspect;
 mod layers;
 mod retry_by;
 mod rules;
-pub(crate) mod shared;
+pub mod shared;
 
 use super::budget::LastRetry;
 use super::{Layer, Outcome};

@@ -5,7 +5,7 @@ use crate::types::value::{Call, Operation, Value};
 /// The names that a model declares for the method numbers of [`Call::Invoke`].
 ///
 /// ```
-/// use sim_core::__private::MethodNames;
+/// use sim_core::records::terminology::MethodNames;
 /// use sim_core::{Call, Operation, Value};
 ///
 /// let names = MethodNames::new(vec!["shop/checkout".into()]);

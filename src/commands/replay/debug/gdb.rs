@@ -9,8 +9,8 @@ use std::process::{Child, Command};
 use std::sync::Arc;
 use std::time::Duration;
 
-use scenarios::__private::file_argument;
-use scenarios::programs::__private::inspection::Stopped;
+use scenarios::format::escape::file_argument;
+use supervisor::Stopped;
 use tempfile::TempDir;
 
 const SOCKET: &str = "squall-gdb.sock";

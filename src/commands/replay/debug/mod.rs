@@ -9,10 +9,13 @@ use std::process::{Child, Command, ExitCode};
 use std::sync::mpsc;
 
 use clap::{Args, ValueHint};
-use scenarios::__private::replay::{self, command};
-use scenarios::__private::{Capsule, Outcome, visible};
-use scenarios::programs::__private::inspection::{self, Connection, Plan, Stopped};
+use programs::inspection::{self, Plan};
+use scenarios::format::capsule::Capsule;
+use scenarios::format::escape::visible;
+use scenarios::runner::Outcome;
+use scenarios::runner::replay::{self, command};
 use sim_core::{SimDuration, Time};
+use supervisor::{Connection, Stopped};
 
 use crate::cli::arguments::ScenarioArgs;
 use crate::cli::error::{CliError, cli_error};

@@ -1,8 +1,10 @@
 //! Finds the step of a process before which a run stops.
 
-use scenarios::__private::{Outcome, ValidScenario, replay};
-use scenarios::programs::__private::inspection::{self, Plan, ProcessStep};
-use sim_core::__private::{ProcessEvent, nearest};
+use programs::inspection::{self, Plan, ProcessStep};
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{Outcome, replay};
+use sim_core::records::ProcessEvent;
+use sim_core::types::nearest::nearest;
 use sim_core::{Peer, SimDuration, Time};
 
 /// A busy process takes several steps for one piece of work. They are at most this far apart, and this long in all.

@@ -3,7 +3,9 @@
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
-use scenarios::__private::{Judgement, Link, Referee, shortened, student_key};
+use scenarios::format::escape::shortened;
+use scenarios::format::homework::student_key;
+use scenarios::teaching::{Judgement, Link, Referee};
 use sim_core::SimDuration;
 use unicode_normalization::UnicodeNormalization as _;
 

@@ -10,9 +10,10 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, ValueHint};
-use scenarios::__private::input::read;
-use scenarios::__private::{Judgement, Referee, ValidScenario, run_interruptible};
-use scenarios::RunOptions;
+use scenarios::format::input::read;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{RunOptions, run_interruptible};
+use scenarios::teaching::{Judgement, Referee};
 use sim_core::SimDuration;
 
 use crate::cli::error::{CliError, file_error};

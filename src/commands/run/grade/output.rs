@@ -1,9 +1,9 @@
 //! Formats marks as a table for a terminal, as CSV and as JSON.
 
-use checks::__private::cell;
-use scenarios::__private::shortened;
+use checks::tables::cell;
+use scenarios::format::escape::shortened;
 use serde_json::{Value, json};
-use sim_core::__private::counted;
+use sim_core::types::number::counted;
 
 use super::marks::{Mark, Status};
 use crate::terminal::table::{Column, Table};

@@ -1,7 +1,9 @@
 //! Reads names and links from a text file or a spreadsheet's export. Every row that is not empty becomes a submission
 //! or a note.
 
-use scenarios::__private::{Link, shortened, student_key};
+use scenarios::format::escape::shortened;
+use scenarios::format::homework::student_key;
+use scenarios::teaching::Link;
 
 /// Column separators. Of two that fit equally well, the later one is less likely to be part of a name.
 const SEPARATORS: [char; 4] = [',', '|', ';', '\t'];

@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use scenarios::__private::{Judgement, Referee};
+use scenarios::teaching::{Judgement, Referee};
 use serde_json::{Value, json};
 use sim_core::SimDuration;
 

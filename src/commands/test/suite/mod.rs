@@ -6,10 +6,11 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::sync::atomic::Ordering;
 
+use bugs::suite::{Suite, SuiteTest};
 use clap::Parser as _;
-use scenarios::__private::{Suite, SuiteTest};
-use scenarios::ScenarioError;
-use scenarios::programs::__private::{Consent, SUITES};
+use programs::consent::Consent;
+use programs::starter::SUITES;
+use scenarios::format::error::ScenarioError;
 
 use super::brief::Failure;
 use super::options::OptionLine;
@@ -142,7 +143,7 @@ pub fn grade(path: &str, bin: &str, args: &TestArgs) -> Result<ExitCode, CliErro
 
 /// Returns the name and the text of a suite. A pipe can be read only once.
 fn read(path: &str) -> Result<(String, String), CliError> {
-    match (scenarios::__private::input::read(path), SUITES.iter().find(|(name, _)| *name == path)) {
+    match (scenarios::format::input::read(path), SUITES.iter().find(|(name, _)| *name == path)) {
         (Ok(text), _) => Ok((path.into(), text)),
         (Err(_), Some((name, text))) => Ok((format!("{name}.yaml"), (*text).into())),
         (Err(why), None) => {

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use servers::__private::Recipe;
+use servers::config::recipes::Recipe;
 
 use super::dockerfile::{Image, tcp_port};
 use super::files::Layer;

@@ -8,7 +8,7 @@ use indexmap::IndexMap;
 use parse_dockerfile::{
     AddInstruction, Command, CopyInstruction, Flag, HealthcheckArguments, Instruction, Source, Stage,
 };
-use servers::__private::interpolation::{self, Expansion, Part, Rule, Variable};
+use servers::outside::interpolation::{self, Expansion, Part, Rule, Variable};
 
 use super::project::normalized;
 use super::variables::evaluated;

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use servers::__private::DOTENV;
+use servers::outside::DOTENV;
 
 use super::Remarks;
 use super::project::normalized;

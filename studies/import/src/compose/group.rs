@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use indexmap::IndexMap;
-use servers::__private::{RECIPES, Recipe};
+use servers::config::recipes::{RECIPES, Recipe};
 
 use super::command::{Line, Ready};
 use super::dockerfile::Image;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use servers::__private::is_program;
+use servers::is_program;
 
 use super::command::Line;
 use super::dockerfile::Image;

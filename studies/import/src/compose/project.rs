@@ -2,7 +2,7 @@
 
 use std::path::{Component, Path, PathBuf};
 
-use servers::__private::DOTENV;
+use servers::outside::DOTENV;
 
 use super::service::Service;
 use super::variables::Variables;

@@ -3,7 +3,8 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use servers::__private::{Installed, command};
+use servers::lookup::command;
+use servers::plan::Installed;
 
 use super::command::{Line, Ready};
 use super::dockerfile::Image;

@@ -4,9 +4,9 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use servers::__private::env_file::{self, Values};
-use servers::__private::interpolation::{self, Expansion, Part, Rule, Variable};
-use servers::__private::{DOTENV, environment};
+use servers::outside::env_file::{self, Values};
+use servers::outside::interpolation::{self, Expansion, Part, Rule, Variable};
+use servers::outside::{DOTENV, environment};
 
 use super::Remarks;
 use super::project::normalized;

@@ -4,7 +4,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 
-use sim_core::__private::percent_trimmed;
+use sim_core::types::number::percent_trimmed;
 
 use crate::capacity::Capacity;
 use crate::recording::{NONE, Origin, Recording};

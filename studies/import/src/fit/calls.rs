@@ -1,6 +1,6 @@
 //! Fits one slot of a route: how often it calls, and the delay, timeout and retries of the call.
 
-use sim_core::__private::{counted, duration, whole};
+use sim_core::types::number::{counted, duration, whole};
 
 use super::flow::{Attempts, Burst, Flow};
 use super::steps::time_step;

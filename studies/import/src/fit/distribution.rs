@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::percent_trimmed;
+use sim_core::types::number::percent_trimmed;
 
 use crate::scenario::yaml::Yaml;
 use crate::statistics::{Moments, quantile, sorted};

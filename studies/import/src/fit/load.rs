@@ -1,6 +1,6 @@
 //! Fits the rate of an entry point: a constant, a curve of equal parts, or a curve that follows its bursts.
 
-use sim_core::__private::{counted, short};
+use sim_core::types::number::{counted, short};
 
 use crate::scenario::run_seconds;
 use crate::statistics::{quantile, sorted};

@@ -12,7 +12,7 @@ mod steps;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::__private::{counted, whole};
+use sim_core::types::number::{counted, whole};
 
 use crate::capacity::{Capacity, Limit};
 use crate::recording::arrivals::{self, Arrivals};

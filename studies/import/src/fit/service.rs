@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::__private::{counted, duration, whole};
+use sim_core::types::number::{counted, duration, whole};
 
 use super::Fitter;
 use crate::capacity::{Capacity, Evidence, Limit, count_instances};

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use sim_core::__private::{counted, duration, whole};
+use sim_core::types::number::{counted, duration, whole};
 
 use super::flow::{Attempts, Burst, Flow, Slot};
 use super::order::{Split, split};

@@ -1,6 +1,6 @@
 //! The Kubernetes objects of a YAML file, and the fields that all have.
 
-use sim_core::__private::cores;
+use sim_core::types::quantity::cores;
 
 use crate::document::{File, Node};
 use crate::error::ImportError;

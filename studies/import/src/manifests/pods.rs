@@ -3,7 +3,7 @@
 //! Omitted fields stay omitted, because Squall has Kubernetes' defaults. Fields: `apps/v1`, `core/v1` and `autoscaling/v2`
 //! in <https://github.com/kubernetes/api/tree/10b39a39b>.
 
-use sim_core::__private::counted;
+use sim_core::types::number::counted;
 
 use super::autoscalers::{Autoscaler, Pods};
 use super::cluster::Cluster;

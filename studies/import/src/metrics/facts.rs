@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::__private::counted;
+use sim_core::types::number::counted;
 
 use super::{Metrics, Series};
 use crate::sidecars::is_sidecar;

@@ -8,7 +8,7 @@ mod scrape;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::__private::counted;
+use sim_core::types::number::counted;
 
 use crate::environments::{is_production, stages};
 use crate::error::ImportError;

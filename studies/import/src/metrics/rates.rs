@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::{duration, percent_trimmed, short};
+use sim_core::types::number::{duration, percent_trimmed, short};
 
 use super::Facts;
 use crate::recording::{Origin, Recording, Role};

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
-use sim_core::__private::{counted, percent_trimmed};
+use sim_core::types::number::{counted, percent_trimmed};
 
 use super::tree::Tree;
 use super::{NONE, Recording};

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::__private::{counted, short};
+use sim_core::types::number::{counted, short};
 
 use super::arrivals::period;
 use super::{Origin, Recording, Request};

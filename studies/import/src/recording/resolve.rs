@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::__private::percent_trimmed;
+use sim_core::types::number::percent_trimmed;
 
 use super::{NONE, Origin, Recording, Request, Role, Route, USERS};
 use crate::spans::{Kind, Name};

@@ -2,7 +2,7 @@
 //! numbers that no input fixes.
 
 use serde::Serialize;
-use sim_core::__private::{duration, percent_trimmed, short};
+use sim_core::types::number::{duration, percent_trimmed, short};
 
 use super::yaml::{Item, Yaml, item};
 use super::{Basis, Demand, Service, Step, WORKERS_UNKNOWN, set};

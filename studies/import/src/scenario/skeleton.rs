@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::__private::counted;
+use sim_core::types::number::counted;
 
 use super::yaml::{Yaml, item};
 use super::{Edge, Entry, Graph, Route, Service, Step};

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use sim_core::__private::trimmed;
+use sim_core::types::number::trimmed;
 
 const WIDTH: usize = 118;
 

@@ -7,7 +7,7 @@ mod samples;
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
-use sim_core::__private::counted;
+use sim_core::types::number::counted;
 
 use crate::error::{ImportError, nearest};
 use crate::input::Input;

@@ -1,8 +1,8 @@
 //! Weighs a candidate's gains against its losses over all days.
 
-use crate::decide::bad_days::Severity;
-use crate::decide::compare::review::Judged;
-use crate::decide::harm::{Harm, Loss};
+use crate::bad_days::Severity;
+use crate::compare::review::Judged;
+use crate::harm::{Harm, Loss};
 
 /// A bad day's difference below this size does not count.
 const NEGLIGIBLE: f64 = 0.001;

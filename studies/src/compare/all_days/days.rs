@@ -1,14 +1,14 @@
 //! Gives all candidates of a comparison the same bad days.
 
 use indexmap::IndexSet;
-use sim_core::__private::duration;
+use scenarios::format::error::ScenarioError;
+use scenarios::runner::attempt;
 use sim_core::SimDuration;
+use sim_core::types::number::duration;
 
-use crate::decide::bad_days::timing::{Failover, LENGTH_MAX};
-use crate::decide::bad_days::{self, BadDay, Duty, Failure};
-use crate::decide::compare::{Candidate, Plan};
-use crate::format::error::ScenarioError;
-use crate::runner::attempt;
+use crate::bad_days::timing::{Failover, LENGTH_MAX};
+use crate::bad_days::{self, BadDay, Duty, Failure};
+use crate::compare::{Candidate, Plan};
 
 /// The bad days that a comparison has tried, and those that it could not.
 #[derive(Clone, Debug, Default)]

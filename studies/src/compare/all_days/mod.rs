@@ -3,8 +3,8 @@
 //! `refutation` searches the `days`, on which `waivers` keeps chance from failing a gate. `balance` weighs the gains and
 //! the losses, and `recommendation` chooses.
 
-pub(crate) mod balance;
-pub(crate) mod days;
-pub(crate) mod recommendation;
-pub(crate) mod refutation;
+pub mod balance;
+pub mod days;
+pub mod recommendation;
+pub mod refutation;
 mod waivers;

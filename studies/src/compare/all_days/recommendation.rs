@@ -1,10 +1,10 @@
 //! Chooses among the candidates by their balances over all days.
 
 use super::balance::{Balance, Verdict};
-use crate::decide::bad_days::{Duty, Severity};
-use crate::decide::compare::analyze::prefers_smallest;
-use crate::decide::compare::review::Judged;
-use crate::decide::harm::Harm;
+use crate::bad_days::{Duty, Severity};
+use crate::compare::analyze::prefers_smallest;
+use crate::compare::review::Judged;
+use crate::harm::Harm;
 
 /// A reason against a candidate that no gain outweighs. An index is that of a day.
 #[derive(Clone, Debug, PartialEq, Eq)]

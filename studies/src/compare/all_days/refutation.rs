@@ -6,16 +6,17 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
+use scenarios::campaigns::Campaign;
+use scenarios::format::error::ScenarioError;
+
 use super::balance::{Balance, Item, MAJOR, MINOR, items, weight};
 use super::days::{self, Coverage};
 use super::recommendation::Recommendation;
 use super::waivers;
-use crate::campaigns::Campaign;
-use crate::decide::bad_days::{BadDay, Duty, Severity};
-use crate::decide::compare::review::Judged;
-use crate::decide::compare::{Gate, Plan, RunTable, ranges};
-use crate::decide::harm::{Harm, Loss};
-use crate::format::error::ScenarioError;
+use crate::bad_days::{BadDay, Duty, Severity};
+use crate::compare::review::Judged;
+use crate::compare::{Gate, Plan, RunTable, ranges};
+use crate::harm::{Harm, Loss};
 
 /// The number of seeds that screen a day.
 pub const SEEDS_TO_SCREEN: u64 = 2;

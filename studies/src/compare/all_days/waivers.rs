@@ -1,13 +1,13 @@
 //! Lets a gate pass on a bad day if its failure shows no harm. Among many days, some mean is always beyond a tight bound.
 
-use checks::__private::metric;
+use checks::metric;
 
 use super::balance::items;
-use crate::decide::bad_days::Duty;
-use crate::decide::compare::Gate;
-use crate::decide::compare::gate_result::GateResult;
-use crate::decide::compare::review::Judged;
-use crate::decide::harm::Harm;
+use crate::bad_days::Duty;
+use crate::compare::Gate;
+use crate::compare::gate_result::GateResult;
+use crate::compare::review::Judged;
+use crate::harm::Harm;
 
 pub(super) fn grant(judged: &mut Judged, gates: &[Gate]) {
     let mut results = judged.found.passages.clone();

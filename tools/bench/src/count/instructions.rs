@@ -7,7 +7,7 @@ use std::path::Path;
 use std::process::Command;
 
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
-use sim_core::__private::LinkRngScope;
+use sim_core::env::network::LinkRngScope;
 
 use super::verdict::Figures;
 use crate::binary::{Binary, Scenario};

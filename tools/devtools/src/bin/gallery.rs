@@ -10,8 +10,9 @@ mod made;
 
 use std::path::PathBuf;
 
-use reports::__private::Run;
-use sim_core::__private::{Fault, FaultSpec, Record, Trigger};
+use reports::data::Run;
+use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::records::Record;
 use sim_core::{Crash, Distribution, PartitionShape, Ratio, SimDuration, Target, Time, Violation};
 
 use toy::Setting;
@@ -99,7 +100,7 @@ fn main() {
     for (i, file) in files.iter().enumerate() {
         let text = std::fs::read_to_string(file).expect("a readable record");
         let record: Record = serde_json::from_str(&text).expect("a record");
-        reports::__private::write_run(&Run::of(&record), &folder.join(format!("record-{i}")))
+        reports::pages::write_reports::write_run(&Run::of(&record), &folder.join(format!("record-{i}")))
             .expect("a folder to write to");
     }
     if !files.is_empty() {
@@ -119,9 +120,10 @@ fn main() {
             replay: &replay,
             ..Run::of(&record)
         };
-        reports::__private::write_run(&run, &folder.join(name)).expect("a folder to write to");
+        reports::pages::write_reports::write_run(&run, &folder.join(name)).expect("a folder to write to");
     }
     for (name, input) in made::explorations() {
-        reports::write_exploration(&input, &folder.join(name)).expect("a folder to write to");
+        reports::pages::write_studies::write_exploration(&input, &folder.join(name))
+            .expect("a folder to write to");
     }
 }

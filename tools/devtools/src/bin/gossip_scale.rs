@@ -4,9 +4,10 @@
 //!
 //! Each size runs in a separate process to isolate its peak memory.
 
-use models::__private::{CallSchedule, Exchange, Feedback, StopRule};
-use models::{Cluster, Model, Rumor};
-use sim_core::__private::{LinkRngScope, WorldConfig};
+use models::epidemic::gossip::rumor::{CallSchedule, Exchange, Feedback, Rumor, StopRule};
+use models::interface::{Cluster, Model};
+use sim_core::engine::WorldConfig;
+use sim_core::env::network::LinkRngScope;
 use sim_core::{
     Bytes, ClockConfig, DiskConfig, Distribution, LinkConfig, NetworkConfig, ProcessorConfig, Schedule,
     SimDuration, Time, World,

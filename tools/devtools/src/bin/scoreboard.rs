@@ -14,8 +14,9 @@
 use std::process::ExitCode;
 use std::sync::atomic::AtomicBool;
 
+use bugs::shrink::{Size, shrink};
 use devtools::scoreboard::cure::{Find, Search, cures, search, search_ordinary};
-use scenarios::__private::{Size, library, shrink};
+use scenarios::format::library;
 
 /// Maximum number of runs per hunt from a bug's own scenario.
 const RUNS_MAX: u64 = 1_200;

@@ -6,7 +6,8 @@
 
 use std::collections::BTreeMap;
 
-use scenarios::__private::{Header, library};
+use scenarios::format::header_comment::Header;
+use scenarios::format::library;
 
 use super::page::{Material, page};
 use super::site;

@@ -1,7 +1,7 @@
 //! Generates the book's tables of fields and variants from type descriptions.
 
-use scenarios::__private::FILE_SHAPE;
-use sim_core::__private::{Description, Member, Shape};
+use scenarios::format::schema::FILE_SHAPE;
+use sim_core::types::describe::{Description, Member, Shape};
 
 /// Prefix of a table placeholder. A line such as `<!-- table: model.Raft.persistence -->` is replaced by the table for
 /// the type at that path.

@@ -1,6 +1,10 @@
 //! Generates the book page for one scenario or comparison.
 
-use scenarios::__private::{Action, Expect, Header, Referee, Suggestion, library, load, verb};
+use scenarios::format::header_comment::{Action, Header, Suggestion};
+use scenarios::format::library::{self, verb};
+use scenarios::format::schema::Expect;
+use scenarios::resolve::load;
+use scenarios::teaching::Referee;
 
 /// The charts and output of a run, for inclusion in its page.
 pub struct Material {

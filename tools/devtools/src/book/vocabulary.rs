@@ -4,12 +4,13 @@
 
 use std::collections::BTreeSet;
 
-use scenarios::__private::{
-    FILE_SHAPE, GLOSSARY, Item, Kind, Requirements, SHAPE as COMPARISON_SHAPE, catalog,
-};
+use scenarios::catalog::{self, GLOSSARY, Item, Kind};
+use scenarios::format::schema::FILE_SHAPE;
 use serde_json::Value;
-use sim_core::__private::Fault;
 use sim_core::Describe as _;
+use sim_core::faults::Fault;
+use studies::advise::Requirements;
+use studies::compare::file::SHAPE as COMPARISON_SHAPE;
 
 use super::fields::{cell, table};
 
@@ -37,8 +38,11 @@ pub fn vocabulary() -> String {
     page += "\n## Faults\n\n| fault | effect | also in | test |\n|---|---|---|---|\n";
     for Item { name, about } in engine {
         let is_this = |alias: &str| Fault::SHAPE.member(alias).is_some_and(|fault| fault.name == name);
-        let (_, others, test) =
-            sim_core::Fault::ORIGINS.iter().find(|(alias, ..)| is_this(alias)).copied().unwrap_or_default();
+        let (_, others, test) = super::fault_origins::ORIGINS
+            .iter()
+            .find(|(alias, ..)| is_this(alias))
+            .copied()
+            .unwrap_or_default();
         page += &format!("| `{name}` | {about} | {others} | `{test}` |\n");
     }
     page += "\n## Fault plans\n\n| name | what happens |\n|---|---|\n";

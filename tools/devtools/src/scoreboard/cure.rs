@@ -4,12 +4,17 @@
 use std::cell::LazyCell;
 use std::fmt;
 
+use bugs::hunt::{Bug, Strategy, find, judges};
+use bugs::regressions::failure_of;
 use checks::verdict::Verdict;
-use scenarios::__private::{
-    Action, Bug, Capsule, Expect, Header, Strategy, ValidScenario, attempt, find, judges, limits, load,
-    panics,
-};
-use scenarios::CheckResult;
+use scenarios::format::capsule::Capsule;
+use scenarios::format::header_comment::{Action, Header};
+use scenarios::format::limits;
+use scenarios::format::schema::Expect;
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
+use scenarios::runner::verdicts::CheckResult;
+use scenarios::runner::{attempt, panics};
 
 use super::ordinary::{self, EAGER_CHANGES};
 
@@ -78,7 +83,7 @@ pub fn search(name: &str, runs: u64) -> Search {
             check: Some(check.clone()),
             build: None,
         };
-        let is_find = capsule.failure().is_some() && cures(name, &capsule).is_ok();
+        let is_find = failure_of(&capsule).is_some() && cures(name, &capsule).is_ok();
         is_find.then_some(Find { capsule, run: seed, strategy: None })
     };
     Search { find: hunted.or_else(|| (1..=SEEDS_MAX).find_map(with_own_faults)), rejected }

@@ -3,7 +3,8 @@
 //! An ordinary scenario has a plain load and no faults, and was built for no bug. A bug's settings are the mistake itself
 //! and the feature that it is in: no timing, and no fault.
 
-use scenarios::__private::{ValidScenario, load};
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
 
 /// Where an ordinary scenario is.
 enum Source {

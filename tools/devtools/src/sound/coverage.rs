@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
-use scenarios::__private::catalog;
-use sim_core::__private::{Injection, Record};
+use scenarios::catalog;
+use sim_core::records::{Injection, Record};
 
 /// Coverage counts for one model family.
 #[derive(Default)]

@@ -2,9 +2,9 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use scenarios::__private::{ValidScenario, run};
-use scenarios::RunOptions;
-use sim_core::__private::Record;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{RunOptions, run};
+use sim_core::records::Record;
 
 /// Tag of a scenario whose own checks may fail. It must still end within its limits, without a panic or a deadlock
 /// that it does not expect.

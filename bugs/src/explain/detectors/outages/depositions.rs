@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::explain::explanation::candidate::{Candidate, Rank};
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::Leadership;
-use crate::explain::explanation::index::{Index, Line, Lines, Parties, ends, grouped, largest, whos};
+use crate::explain::candidate::{Candidate, Rank};
+use crate::explain::case::Case;
+use crate::explain::findings::Leadership;
+use crate::explain::index::{Index, Line, Lines, Parties, ends, grouped, largest, whos};
 
 /// Why leaders lose their role among `lines`.
 pub fn depositions<'a>(case: &Case<'a>, lines: &'a [Line]) -> Vec<Candidate<'a>> {

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use super::waits::failing_call;
-use crate::explain::explanation::candidate::{Candidate, Rank};
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::{Ending, Failing};
-use crate::explain::explanation::index::{Event, Index, Line, Lines, grouped, largest};
-use crate::explain::explanation::trail::Trail;
+use crate::explain::candidate::{Candidate, Rank};
+use crate::explain::case::Case;
+use crate::explain::findings::{Ending, Failing};
+use crate::explain::index::{Event, Index, Line, Lines, grouped, largest};
+use crate::explain::trail::Trail;
 
 /// A sample of the successful operations, with which the failed ones are compared.
 pub struct Healthy<'a> {

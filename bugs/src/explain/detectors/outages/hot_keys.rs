@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use sim_core::{Entry, Key};
 
-use crate::explain::explanation::candidate::{Candidate, Rank};
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::Failing;
-use crate::explain::explanation::index::{Event, Index, Line, Lines, grouped};
-use crate::explain::explanation::trail::Trail;
+use crate::explain::candidate::{Candidate, Rank};
+use crate::explain::case::Case;
+use crate::explain::findings::Failing;
+use crate::explain::index::{Event, Index, Line, Lines, grouped};
+use crate::explain::trail::Trail;
 
 /// Maximum number of operations before a crash among which an interrupted one is sought.
 const CANDIDATES_MAX: usize = 30;

@@ -1,10 +1,10 @@
 //! Finds why failed operations meet no working leader. It knows roles only by their classes.
 
-use crate::explain::explanation::candidate::Candidate;
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::Leadership;
-use crate::explain::explanation::index::{Event, Index, Line, Parties, Party, grouped, peers, whos};
-use crate::explain::explanation::trail::Trail;
+use crate::explain::candidate::Candidate;
+use crate::explain::case::Case;
+use crate::explain::findings::Leadership;
+use crate::explain::index::{Event, Index, Line, Parties, Party, grouped, peers, whos};
+use crate::explain::trail::Trail;
 
 /// Maximum number of distinct answers to candidates that a finding quotes.
 const ANSWERS_MAX: usize = 3;

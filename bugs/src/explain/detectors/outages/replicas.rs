@@ -2,18 +2,18 @@
 
 use std::collections::BTreeSet;
 
-use sim_core::__private::Field;
+use sim_core::observers::recording::Field;
 use sim_core::{Entry, Peer, SimDuration, Time};
 
-use crate::explain::explanation::candidate::{Candidate, Rank};
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::detectors::reports;
-use crate::explain::explanation::findings::Replica;
-use crate::explain::explanation::index::{
+use crate::explain::candidate::{Candidate, Rank};
+use crate::explain::case::Case;
+use crate::explain::detectors::reports;
+use crate::explain::findings::Replica;
+use crate::explain::index::{
     Event, Index, Line, Lines, Parties, Party, Probe, StateChange, ends, grouped, is_nothing, largest,
 };
-use crate::explain::explanation::subject::{BEHIND, samples};
-use crate::explain::explanation::trail::Trail;
+use crate::explain::subject::{BEHIND, samples};
+use crate::explain::trail::Trail;
 
 /// The measure by which a failure detector tells the checkers which node it considers dead.
 const DECLARED_DEAD: &str = "declared_dead";

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::{DropReason, FxIndexMap};
 use sim_core::SimDuration;
+use sim_core::collections::FxIndexMap;
+use sim_core::env::network::DropReason;
 
-use crate::explain::explanation::candidate::{Candidate, Rank};
-use crate::explain::explanation::findings::{LossNote, Side, Traffic};
-use crate::explain::explanation::index::{
+use crate::explain::candidate::{Candidate, Rank};
+use crate::explain::findings::{LossNote, Side, Traffic};
+use crate::explain::index::{
     Event, Index, Line, Parties, ends, first_to_each, grouped, largest, median, peers, whos,
 };
 

@@ -3,17 +3,17 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use checks::__private::IDENTITIES;
+use checks::metric::IDENTITIES;
 use sim_core::{Measure, Time};
 
-use crate::explain::explanation::candidate::{Candidate, Rank};
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::detectors::reports;
-use crate::explain::explanation::detectors::values::routes::Route;
-use crate::explain::explanation::findings::{Resend, Trend};
-use crate::explain::explanation::index::{Event, Index, Line, Lines, Parties, ends, grouped, largest};
-use crate::explain::explanation::subject::{Symptom, samples};
-use crate::explain::explanation::trail::Trail;
+use crate::explain::candidate::{Candidate, Rank};
+use crate::explain::case::Case;
+use crate::explain::detectors::reports;
+use crate::explain::detectors::values::routes::Route;
+use crate::explain::findings::{Resend, Trend};
+use crate::explain::index::{Event, Index, Line, Lines, Parties, ends, grouped, largest};
+use crate::explain::subject::{Symptom, samples};
+use crate::explain::trail::Trail;
 
 /// Maximum number of marks in a finding.
 const MARKS_MAX: usize = 4;

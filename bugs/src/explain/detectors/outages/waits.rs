@@ -4,15 +4,13 @@ use std::collections::BTreeSet;
 
 use sim_core::{SimDuration, Time};
 
-use crate::explain::explanation::candidate::{Candidate, Rank};
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::detectors::exchanges;
-use crate::explain::explanation::findings::Waiting;
-use crate::explain::explanation::index::{
-    Event, Index, Line, Lines, Party, Probe, ends, grouped, largest, median, whos,
-};
-use crate::explain::explanation::subject::Symptom;
-use crate::explain::explanation::trail::Trail;
+use crate::explain::candidate::{Candidate, Rank};
+use crate::explain::case::Case;
+use crate::explain::detectors::exchanges;
+use crate::explain::findings::Waiting;
+use crate::explain::index::{Event, Index, Line, Lines, Party, Probe, ends, grouped, largest, median, whos};
+use crate::explain::subject::Symptom;
+use crate::explain::trail::Trail;
 
 /// Maximum number of fields in the description of a node's state.
 const FIELDS_MAX: usize = 10;

@@ -1,14 +1,15 @@
 //! A node goes on from a damaged disk, or acts after a pause on what it knew before.
 
-use sim_core::__private::{Fault, ProcessEvent};
 use sim_core::Time;
+use sim_core::faults::Fault;
+use sim_core::records::ProcessEvent;
 
-use crate::explain::explanation::candidate::Candidate;
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::Crash;
-use crate::explain::explanation::index::{Event, Line, is_crash};
-use crate::explain::explanation::trail::Trail;
-use crate::explain::explanation::trials::Experiment;
+use crate::explain::candidate::Candidate;
+use crate::explain::case::Case;
+use crate::explain::findings::Crash;
+use crate::explain::index::{Event, Line, is_crash};
+use crate::explain::trail::Trail;
+use crate::explain::trials::Experiment;
 
 /// Maximum number of boots to examine, from the latest, and of faults to test.
 const EXAMINED_MAX: usize = 32;

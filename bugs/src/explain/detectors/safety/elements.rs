@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use sim_core::{Call, Entry, Value};
 
-use crate::explain::explanation::candidate::{Candidate, Rank};
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::detectors::reports;
-use crate::explain::explanation::findings::{Element, Omission};
-use crate::explain::explanation::index::{Index, Line, Lines, Parties, grouped, largest, whos};
+use crate::explain::candidate::{Candidate, Rank};
+use crate::explain::case::Case;
+use crate::explain::detectors::reports;
+use crate::explain::findings::{Element, Omission};
+use crate::explain::index::{Index, Line, Lines, Parties, grouped, largest, whos};
 
 /// Maximum number of nodes for which a finding lists who sends to whom.
 const SENDERS_MAX: usize = 6;

@@ -6,11 +6,11 @@ use sim_core::Peer;
 
 use super::roles::takeover;
 use super::stored::{alike, changed};
-use crate::explain::explanation::candidate::{Candidate, Rank};
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::State;
-use crate::explain::explanation::index::{Event, Index, Line, Parties, Party, StateChange, is_nothing, view};
-use crate::explain::explanation::trials::{Crashes, Edit, Experiment, Softer};
+use crate::explain::candidate::{Candidate, Rank};
+use crate::explain::case::Case;
+use crate::explain::findings::State;
+use crate::explain::index::{Event, Index, Line, Parties, Party, StateChange, is_nothing, view};
+use crate::explain::trials::{Crashes, Edit, Experiment, Softer};
 
 /// Maximum number of votes that restarts lost to examine, from the latest.
 const FORGOTTEN_MAX: usize = 16;

@@ -2,17 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::ProcessEvent;
+use sim_core::records::ProcessEvent;
 use sim_core::{Peer, Value};
 
 use super::disturbances::damage_before;
 use super::question_of;
-use crate::explain::explanation::candidate::{Candidate, Rank};
-use crate::explain::explanation::case::{Case, Outage};
-use crate::explain::explanation::findings::{Crash, Report, Sign};
-use crate::explain::explanation::index::{Event, Index, Line, Lines, grouped, peers};
-use crate::explain::explanation::trail::Trail;
-use crate::explain::explanation::trials::{Crashes, Experiment};
+use crate::explain::candidate::{Candidate, Rank};
+use crate::explain::case::{Case, Outage};
+use crate::explain::findings::{Crash, Report, Sign};
+use crate::explain::index::{Event, Index, Line, Lines, grouped, peers};
+use crate::explain::trail::Trail;
+use crate::explain::trials::{Crashes, Experiment};
 
 /// Maximum number of crashes to examine, from the latest, and to test one by one.
 const EXAMINED_MAX: usize = 32;

@@ -9,11 +9,11 @@ use std::collections::BTreeSet;
 use sim_core::Peer;
 
 use super::{roles, takeovers};
-use crate::explain::explanation::candidate::{Candidate, Rank};
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::{Handover, Miss, Role, Takeover};
-use crate::explain::explanation::index::{Index, Line, Lines, first_to_each, peers};
-use crate::explain::explanation::trail::Trail;
+use crate::explain::candidate::{Candidate, Rank};
+use crate::explain::case::Case;
+use crate::explain::findings::{Handover, Miss, Role, Takeover};
+use crate::explain::index::{Index, Line, Lines, first_to_each, peers};
+use crate::explain::trail::Trail;
 
 /// Answers differ from write to write if they have this many texts.
 const TEXTS_MIN: usize = 5;

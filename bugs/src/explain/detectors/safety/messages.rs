@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use sim_core::Time;
 
-use crate::explain::explanation::candidate::{Candidate, Rank};
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::Order;
-use crate::explain::explanation::index::{Index, Line, Lines};
-use crate::explain::explanation::trail::Trail;
-use crate::explain::explanation::trials::{Edit, Experiment};
+use crate::explain::candidate::{Candidate, Rank};
+use crate::explain::case::Case;
+use crate::explain::findings::Order;
+use crate::explain::index::{Index, Line, Lines};
+use crate::explain::trail::Trail;
+use crate::explain::trials::{Edit, Experiment};
 
 /// Maximum number of arrivals to examine, from the latest.
 const EXAMINED_MAX: usize = 4_000;

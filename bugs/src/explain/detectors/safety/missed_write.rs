@@ -2,14 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use crate::explain::explanation::candidate::Candidate;
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::Miss;
-use crate::explain::explanation::index::{
-    Index, Line, Lines, Parties, first_to_each, grouped, largest, peers,
-};
-use crate::explain::explanation::trail::Trail;
-use crate::explain::explanation::trials::{Edit, Experiment};
+use crate::explain::candidate::Candidate;
+use crate::explain::case::Case;
+use crate::explain::findings::Miss;
+use crate::explain::index::{Index, Line, Lines, Parties, first_to_each, grouped, largest, peers};
+use crate::explain::trail::Trail;
+use crate::explain::trials::{Edit, Experiment};
 
 /// The fates of a write on its way to the nodes that needed it. Each line is a send.
 #[derive(Default)]

@@ -16,7 +16,7 @@ mod takeovers;
 pub(crate) mod unsynced;
 pub(crate) mod violation;
 
-use crate::explain::explanation::index::{Event, Index, Line};
+use crate::explain::index::{Event, Index, Line};
 
 /// Returns the message or request that `line` answers, if it goes only to the sender of that.
 fn question_of<'a>(run: &'a Index<'_>, line: &'a Line) -> Option<&'a Line> {

@@ -1,13 +1,13 @@
 //! How the witness's operations end, and whether a write is executed twice or late, clocks reverse two operations, or two
 //! writes are concurrent.
 
-use crate::explain::explanation::candidate::{Candidate, Rank};
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::detectors::reports;
-use crate::explain::explanation::findings::Order;
-use crate::explain::explanation::index::{Event, Line};
-use crate::explain::explanation::trail::Trail;
-use crate::explain::explanation::trials::{Edit, Experiment};
+use crate::explain::candidate::{Candidate, Rank};
+use crate::explain::case::Case;
+use crate::explain::detectors::reports;
+use crate::explain::findings::Order;
+use crate::explain::index::{Event, Line};
+use crate::explain::trail::Trail;
+use crate::explain::trials::{Edit, Experiment};
 
 /// Maximum number of an old write's messages to follow.
 const FOLLOWED_MAX: usize = 16;

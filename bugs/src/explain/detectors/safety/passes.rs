@@ -1,10 +1,10 @@
 //! A program passes one update on twice, or passes on one that it refuses.
 
-use crate::explain::explanation::candidate::{Candidate, Rank};
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::{Exchange, Pass, Report};
-use crate::explain::explanation::index::{Index, Line, Lines};
-use crate::explain::explanation::trail::Trail;
+use crate::explain::candidate::{Candidate, Rank};
+use crate::explain::case::Case;
+use crate::explain::findings::{Exchange, Pass, Report};
+use crate::explain::index::{Index, Line, Lines};
+use crate::explain::trail::Trail;
 
 /// An update that reaches the next node twice. That is the cause if the missed write comes in between.
 pub fn repeated<'a>(case: &Case<'a>, trail: &Trail<'a>) -> Option<Candidate<'a>> {

@@ -2,12 +2,12 @@
 
 use sim_core::SimDuration;
 
-use crate::explain::explanation::candidate::{Candidate, Rank};
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::{Role, Takeover};
-use crate::explain::explanation::index::{Event, Index, Line, Lines};
-use crate::explain::explanation::subject::Symptom;
-use crate::explain::explanation::trail::Trail;
+use crate::explain::candidate::{Candidate, Rank};
+use crate::explain::case::Case;
+use crate::explain::findings::{Role, Takeover};
+use crate::explain::index::{Event, Index, Line, Lines};
+use crate::explain::subject::Symptom;
+use crate::explain::trail::Trail;
 
 /// Time for which a leader counts as new.
 pub(super) const NEW_FOR: SimDuration = SimDuration::ms(100);

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use sim_core::{Call, Value};
 
-use crate::explain::explanation::candidate::{Candidate, Rank};
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::State;
-use crate::explain::explanation::index::{StateChange, is_nothing, whos};
-use crate::explain::explanation::trail::Trail;
+use crate::explain::candidate::{Candidate, Rank};
+use crate::explain::case::Case;
+use crate::explain::findings::State;
+use crate::explain::index::{StateChange, is_nothing, whos};
+use crate::explain::trail::Trail;
 
 /// Returns the changes to stored objects.
 pub fn object_changes<'a>(case: &Case<'a>) -> Vec<&'a StateChange> {

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use sim_core::{Peer, SimDuration, Time};
 
 use super::roles;
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::Takeover;
-use crate::explain::explanation::index::{Event, Index, Line, Lines, grouped, largest, whos};
+use crate::explain::case::Case;
+use crate::explain::findings::Takeover;
+use crate::explain::index::{Event, Index, Line, Lines, grouped, largest, whos};
 
 /// A kind of message is rare if a leader's commonest kind arrives this many times as often.
 const RARITY: usize = 3;

@@ -3,11 +3,11 @@
 use sim_core::SyncResult;
 
 use super::question_of;
-use crate::explain::explanation::candidate::Candidate;
-use crate::explain::explanation::case::{Case, Outage};
-use crate::explain::explanation::findings::{Crash, EarlyAnswer};
-use crate::explain::explanation::index::{Event, Index, Line};
-use crate::explain::explanation::trials::{Crashes, Experiment};
+use crate::explain::candidate::Candidate;
+use crate::explain::case::{Case, Outage};
+use crate::explain::findings::{Crash, EarlyAnswer};
+use crate::explain::index::{Event, Index, Line};
+use crate::explain::trials::{Crashes, Experiment};
 
 /// Maximum number of crashes to test one by one.
 const TESTED_MAX: usize = 6;

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use sim_core::Time;
 
-use crate::explain::explanation::candidate::{Candidate, Rank};
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::detectors::reports;
-use crate::explain::explanation::findings::Report;
-use crate::explain::explanation::index::{Event, Line, Lines, grouped};
-use crate::explain::explanation::subject::Symptom;
+use crate::explain::candidate::{Candidate, Rank};
+use crate::explain::case::Case;
+use crate::explain::detectors::reports;
+use crate::explain::findings::Report;
+use crate::explain::index::{Event, Line, Lines, grouped};
+use crate::explain::subject::Symptom;
 
 /// Maximum number of handlers in the chain of causes of a violation.
 const HANDLERS_MAX: usize = 3;

@@ -1,11 +1,11 @@
 //! The way of one operation's value through the system.
 
-use sim_core::__private::{Fact, FactKind};
 use sim_core::Value;
+use sim_core::records::audit::{Fact, FactKind};
 
-use crate::explain::explanation::index::{Event, Index, Line, Lines, grouped};
-use crate::explain::explanation::subject::{DONE, samples};
-use crate::explain::explanation::trail::Trail;
+use crate::explain::index::{Event, Index, Line, Lines, grouped};
+use crate::explain::subject::{DONE, samples};
+use crate::explain::trail::Trail;
 
 /// The measure in which a record lists the values that still wait at the end of the run.
 const BACKLOG: &str = "backlog_at_end";

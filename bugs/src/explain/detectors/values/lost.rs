@@ -2,11 +2,11 @@
 
 use super::journey::Journey;
 use super::routes::Route;
-use crate::explain::explanation::candidate::{Candidate, Rank};
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::detectors::reports;
-use crate::explain::explanation::findings::{Harm, HolderDown, Lost, Succession};
-use crate::explain::explanation::index::{Event, Index, Line, Lines, Party, ends, grouped, whos};
+use crate::explain::candidate::{Candidate, Rank};
+use crate::explain::case::Case;
+use crate::explain::detectors::reports;
+use crate::explain::findings::{Harm, HolderDown, Lost, Succession};
+use crate::explain::index::{Event, Index, Line, Lines, Party, ends, grouped, whos};
 
 /// Maximum number of fields in the description of a node's state.
 const FIELDS_MAX: usize = 4;

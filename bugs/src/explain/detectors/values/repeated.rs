@@ -2,11 +2,11 @@
 
 use super::journey::Journey;
 use super::routes::Route;
-use crate::explain::explanation::candidate::{Candidate, Rank};
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::detectors::reports;
-use crate::explain::explanation::findings::{FirstCopy, Repeat};
-use crate::explain::explanation::index::{Event, Index, Line, grouped};
+use crate::explain::candidate::{Candidate, Rank};
+use crate::explain::case::Case;
+use crate::explain::detectors::reports;
+use crate::explain::findings::{FirstCopy, Repeat};
+use crate::explain::index::{Event, Index, Line, grouped};
 
 /// The first link on which a later value overtakes an earlier one, or else the different ways that they take.
 pub fn overtaking<'a>(case: &Case<'a>, earlier: &Journey<'a>, later: &Journey<'a>) -> Vec<Candidate<'a>> {

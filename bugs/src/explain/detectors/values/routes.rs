@@ -1,8 +1,8 @@
 //! Counts how often each value takes each hop, so that one value's way can be compared with that of the others.
 
-use sim_core::__private::FxIndexMap;
+use sim_core::collections::FxIndexMap;
 
-use crate::explain::explanation::index::{Hop, Index, Line, grouped, median};
+use crate::explain::index::{Hop, Index, Line, grouped, median};
 
 /// Number of a route's first values that show how often it normally sends a value.
 const FIRST_VALUES: usize = 21;

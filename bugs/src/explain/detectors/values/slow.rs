@@ -1,9 +1,9 @@
 //! Finds where the work for a value waits, and what the other nodes of that group do meanwhile.
 
 use super::journey::Journey;
-use crate::explain::explanation::candidate::Candidate;
-use crate::explain::explanation::findings::Waiting;
-use crate::explain::explanation::index::{Index, Line, Lines, whos};
+use crate::explain::candidate::Candidate;
+use crate::explain::findings::Waiting;
+use crate::explain::index::{Index, Line, Lines, whos};
 
 /// The longest wait of a value up to `end`.
 pub fn queue<'a>(run: &'a Index<'a>, journey: &Journey<'a>, end: &'a Line) -> Option<Vec<Candidate<'a>>> {

@@ -1,15 +1,15 @@
 //! Words where operations fail.
 
-use checks::__private::findings::Kind;
+use checks::findings::Kind;
 
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::{Ending, Failing};
-use crate::explain::explanation::index::{Index, Line, peers, whos};
-use crate::explain::explanation::wording::Sentence;
-use crate::explain::explanation::wording::phrases::{
+use crate::explain::case::Case;
+use crate::explain::findings::{Ending, Failing};
+use crate::explain::index::{Index, Line, peers, whos};
+use crate::explain::wording::Sentence;
+use crate::explain::wording::phrases::{
     any_of, at, because, call, counted, during, gap, glossed, goes_down, kinds, names, share, so_far, trigger,
 };
-use crate::explain::explanation::wording::reports::remark;
+use crate::explain::wording::reports::remark;
 
 pub fn word(case: &Case<'_>, finding: &Failing<'_>) -> Sentence {
     let run = case.run;

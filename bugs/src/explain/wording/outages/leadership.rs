@@ -1,13 +1,13 @@
 //! Words why no working leader is elected, or why leaders do not stay.
 
-use checks::__private::findings::Kind;
-use sim_core::__private::Roles;
+use checks::findings::Kind;
+use sim_core::records::terminology::Roles;
 
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::Leadership;
-use crate::explain::explanation::index::{Index, Line, Lines, Parties, ends, whos};
-use crate::explain::explanation::wording::Sentence;
-use crate::explain::explanation::wording::phrases::{
+use crate::explain::case::Case;
+use crate::explain::findings::Leadership;
+use crate::explain::index::{Index, Line, Lines, Parties, ends, whos};
+use crate::explain::wording::Sentence;
+use crate::explain::wording::phrases::{
     at, call, counted, during, kinds, names, role, they, times, titled, trigger,
 };
 

@@ -1,12 +1,12 @@
 //! Words why nodes hold wrong views.
 
-use checks::__private::findings::Kind;
+use checks::findings::Kind;
 
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::Replica;
-use crate::explain::explanation::index::{Index, Line, Party, whos};
-use crate::explain::explanation::wording::Sentence;
-use crate::explain::explanation::wording::phrases::{
+use crate::explain::case::Case;
+use crate::explain::findings::Replica;
+use crate::explain::index::{Index, Line, Party, whos};
+use crate::explain::wording::Sentence;
+use crate::explain::wording::phrases::{
     at, call, counted, during, gap, if_lost, kinds, names, on, quoted, so_far, span, they, trigger,
 };
 

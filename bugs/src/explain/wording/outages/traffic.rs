@@ -1,12 +1,12 @@
 //! Words the fate of many messages.
 
-use checks::__private::findings::Kind;
-use sim_core::__private::whole;
+use checks::findings::Kind;
+use sim_core::types::number::whole;
 
-use crate::explain::explanation::findings::{LossNote, Side, Traffic};
-use crate::explain::explanation::index::{Line, ends, peers, whos};
-use crate::explain::explanation::wording::Sentence;
-use crate::explain::explanation::wording::phrases::{at, because, counted, during, kinds, names, span, they};
+use crate::explain::findings::{LossNote, Side, Traffic};
+use crate::explain::index::{Line, ends, peers, whos};
+use crate::explain::wording::Sentence;
+use crate::explain::wording::phrases::{at, because, counted, during, kinds, names, span, they};
 
 pub fn word(finding: &Traffic<'_>) -> Sentence {
     match finding {

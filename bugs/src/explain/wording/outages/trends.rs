@@ -1,16 +1,14 @@
 //! Words what repeats or grows while a run is unhealthy.
 
-use checks::__private::findings::Kind;
-use sim_core::__private::whole;
+use checks::findings::Kind;
 use sim_core::SimDuration;
+use sim_core::types::number::whole;
 
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::{Resend, Trend};
-use crate::explain::explanation::index::{Index, Line, Lines, ends, peers, whos};
-use crate::explain::explanation::wording::Sentence;
-use crate::explain::explanation::wording::phrases::{
-    at, counted, during, gap, names, quoted, so_far, span, they, times,
-};
+use crate::explain::case::Case;
+use crate::explain::findings::{Resend, Trend};
+use crate::explain::index::{Index, Line, Lines, ends, peers, whos};
+use crate::explain::wording::Sentence;
+use crate::explain::wording::phrases::{at, counted, during, gap, names, quoted, so_far, span, they, times};
 
 pub fn word(case: &Case<'_>, finding: &Trend<'_>) -> Sentence {
     let run = case.run;

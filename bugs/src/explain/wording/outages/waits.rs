@@ -1,15 +1,15 @@
 //! Words where operations spend their time.
 
-use checks::__private::findings::Kind;
-use models::__private::Wait;
-use sim_core::__private::whole;
+use checks::findings::Kind;
+use models::interface::exchanges::Wait;
 use sim_core::SimDuration;
+use sim_core::types::number::whole;
 
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::Waiting;
-use crate::explain::explanation::index::{Event, Index, Line, Lines, Probe, ends, peers, whos};
-use crate::explain::explanation::wording::Sentence;
-use crate::explain::explanation::wording::phrases::{
+use crate::explain::case::Case;
+use crate::explain::findings::Waiting;
+use crate::explain::index::{Event, Index, Line, Lines, Probe, ends, peers, whos};
+use crate::explain::wording::Sentence;
+use crate::explain::wording::phrases::{
     at, call, counted, during, gap, if_lost, item, kinds, names, quoted, replies, settings, share, span,
     they, trigger,
 };

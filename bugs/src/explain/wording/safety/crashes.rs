@@ -1,15 +1,15 @@
 //! Words what a crash or a pause does to a node.
 
-use checks::__private::findings::Kind;
-use sim_core::__private::Fault;
+use checks::findings::Kind;
+use sim_core::faults::Fault;
 
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::{Crash, EarlyAnswer, Sign};
-use crate::explain::explanation::index::{Index, Line, whos};
-use crate::explain::explanation::trials::{Crashes, Edit, Made, TrialResult};
-use crate::explain::explanation::wording::Sentence;
-use crate::explain::explanation::wording::phrases::{at, call, goes_down, names, role, shown, they};
-use crate::explain::explanation::wording::reports::fault;
+use crate::explain::case::Case;
+use crate::explain::findings::{Crash, EarlyAnswer, Sign};
+use crate::explain::index::{Index, Line, whos};
+use crate::explain::trials::{Crashes, Edit, Made, TrialResult};
+use crate::explain::wording::Sentence;
+use crate::explain::wording::phrases::{at, call, goes_down, names, role, shown, they};
+use crate::explain::wording::reports::fault;
 
 /// Maximum number of lost changes to name.
 const NAMED_MAX: usize = 5;

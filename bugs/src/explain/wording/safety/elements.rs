@@ -1,12 +1,12 @@
 //! Words the way of a set's element that a read lacks.
 
-use checks::__private::findings::Kind;
+use checks::findings::Kind;
 
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::{Element, Omission};
-use crate::explain::explanation::index::{Line, ends, grouped, peers, whos};
-use crate::explain::explanation::wording::Sentence;
-use crate::explain::explanation::wording::phrases::{
+use crate::explain::case::Case;
+use crate::explain::findings::{Element, Omission};
+use crate::explain::index::{Line, ends, grouped, peers, whos};
+use crate::explain::wording::Sentence;
+use crate::explain::wording::phrases::{
     at, counted, during, goes_down, if_lost, names, outcome, quoted, they,
 };
 

@@ -1,14 +1,14 @@
 //! Words why a read lacks the missed write.
 
-use checks::__private::findings::Kind;
+use checks::findings::Kind;
 use sim_core::Value;
 
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::Miss;
-use crate::explain::explanation::index::{Index, Line, peers};
-use crate::explain::explanation::trail::Trail;
-use crate::explain::explanation::wording::Sentence;
-use crate::explain::explanation::wording::phrases::{
+use crate::explain::case::Case;
+use crate::explain::findings::Miss;
+use crate::explain::index::{Index, Line, peers};
+use crate::explain::trail::Trail;
+use crate::explain::wording::Sentence;
+use crate::explain::wording::phrases::{
     at, because, call, during, from_each, if_lost, kinds, names, quoted, reading, shown,
 };
 

@@ -1,14 +1,14 @@
 //! Words what takes effect twice, or in the wrong order.
 
-use checks::__private::findings::Kind;
+use checks::findings::Kind;
 use sim_core::SimDuration;
 
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::Order;
-use crate::explain::explanation::index::{Index, Line};
-use crate::explain::explanation::trail::Trail;
-use crate::explain::explanation::wording::Sentence;
-use crate::explain::explanation::wording::phrases::{at, call, during, if_lost, names, span};
+use crate::explain::case::Case;
+use crate::explain::findings::Order;
+use crate::explain::index::{Index, Line};
+use crate::explain::trail::Trail;
+use crate::explain::wording::Sentence;
+use crate::explain::wording::phrases::{at, call, during, if_lost, names, span};
 
 pub fn word(case: &Case<'_>, finding: &Order<'_>) -> Sentence {
     let run = case.run;

@@ -1,12 +1,12 @@
 //! Words elections, and nodes that hold an exclusive role at the same time.
 
-use checks::__private::findings::Kind;
+use checks::findings::Kind;
 
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::{Handover, Role, Takeover};
-use crate::explain::explanation::index::{Index, Line, peers};
-use crate::explain::explanation::wording::Sentence;
-use crate::explain::explanation::wording::phrases::{
+use crate::explain::case::Case;
+use crate::explain::findings::{Handover, Role, Takeover};
+use crate::explain::index::{Index, Line, peers};
+use crate::explain::wording::Sentence;
+use crate::explain::wording::phrases::{
     at, call, during, from_each, gap, goes_down, names, quoted, reading, role, titled, trigger,
 };
 

@@ -1,14 +1,15 @@
 //! Words what a model shows of its nodes' state. An entry of a log with terms has the words of the player's captions.
 
-use checks::__private::findings::{Kind, of_epoch};
-use sim_core::__private::{Field, Roles};
+use checks::findings::{Kind, of_epoch};
 use sim_core::SimDuration;
+use sim_core::observers::recording::Field;
+use sim_core::records::terminology::Roles;
 
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::State;
-use crate::explain::explanation::index::{Index, Line, Parties, StateChange, is_nothing, whos};
-use crate::explain::explanation::wording::Sentence;
-use crate::explain::explanation::wording::phrases::{
+use crate::explain::case::Case;
+use crate::explain::findings::State;
+use crate::explain::index::{Index, Line, Parties, StateChange, is_nothing, whos};
+use crate::explain::wording::Sentence;
+use crate::explain::wording::phrases::{
     at, names, on, on_labelled, reading, role, shown, so_far, they, titled,
 };
 

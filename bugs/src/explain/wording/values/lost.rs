@@ -1,12 +1,12 @@
 //! Words where an acknowledged value is lost.
 
-use checks::__private::findings::Kind;
+use checks::findings::Kind;
 
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::{Harm, HolderDown, Lost, Succession};
-use crate::explain::explanation::index::{Index, Line, peers, whos};
-use crate::explain::explanation::wording::Sentence;
-use crate::explain::explanation::wording::phrases::{
+use crate::explain::case::Case;
+use crate::explain::findings::{Harm, HolderDown, Lost, Succession};
+use crate::explain::index::{Index, Line, peers, whos};
+use crate::explain::wording::Sentence;
+use crate::explain::wording::phrases::{
     at, call, glossed, goes_down, if_lost, item, kinds, names, settings, so_far, they, times, trigger,
 };
 

@@ -1,14 +1,12 @@
 //! Words why a value takes effect twice, or after a later one.
 
-use checks::__private::findings::Kind;
+use checks::findings::Kind;
 
-use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::{FirstCopy, Repeat};
-use crate::explain::explanation::index::{Line, ends};
-use crate::explain::explanation::wording::Sentence;
-use crate::explain::explanation::wording::phrases::{
-    at, gap, glossed, goes_down, if_lost, item, names, trigger,
-};
+use crate::explain::case::Case;
+use crate::explain::findings::{FirstCopy, Repeat};
+use crate::explain::index::{Line, ends};
+use crate::explain::wording::Sentence;
+use crate::explain::wording::phrases::{at, gap, glossed, goes_down, if_lost, item, names, trigger};
 
 pub fn word(case: &Case<'_>, finding: &Repeat<'_>) -> Sentence {
     let run = case.run;

@@ -4,15 +4,15 @@ mod placing;
 
 use std::collections::VecDeque;
 
-use sim_core::__private::{Fault, PlannedFault};
+use sim_core::faults::{Fault, PlannedFault};
 use sim_core::{PartitionShape, Rng};
 
 use super::aims::Aims;
-use crate::search::hunt::draws::one_of;
-use crate::search::hunt::permissions::{Group, KILL, POWER_LOSS, Permissions};
-use crate::search::hunt::survey::{CLIENTS, Link, Survey};
-use crate::search::hunt::system::System;
-pub(in crate::search::hunt) use placing::Placer;
+use crate::hunt::draws::one_of;
+use crate::hunt::permissions::{Group, KILL, POWER_LOSS, Permissions};
+use crate::hunt::survey::{CLIENTS, Link, Survey};
+use crate::hunt::system::System;
+pub use placing::Placer;
 
 /// Maximum number of items in one run.
 const ITEMS_MAX: usize = 4;
@@ -20,7 +20,7 @@ const ITEMS_MAX: usize = 4;
 const LINES_MAX: usize = 4;
 
 #[derive(Clone, Debug, PartialEq)]
-pub(in crate::search::hunt) struct Item {
+pub(in crate::hunt) struct Item {
     action: Action,
     length: Length,
 }
@@ -71,14 +71,14 @@ enum Length {
 }
 
 #[derive(Debug)]
-pub(in crate::search::hunt) struct Checklist {
+pub(in crate::hunt) struct Checklist {
     items: Vec<Item>,
     /// The items of each run that the first pass still needs.
-    pub(in crate::search::hunt) pending: VecDeque<Vec<Item>>,
+    pub(in crate::hunt) pending: VecDeque<Vec<Item>>,
 }
 
 impl Item {
-    pub(in crate::search::hunt) fn brief(self) -> Item {
+    pub(in crate::hunt) fn brief(self) -> Item {
         Item { length: Length::Brief, ..self }
     }
 }
@@ -93,7 +93,7 @@ impl GroupAction {
 }
 
 impl Checklist {
-    pub(in crate::search::hunt) fn new(
+    pub(in crate::hunt) fn new(
         system: System,
         permissions: &Permissions,
         survey: &Survey,
@@ -110,12 +110,7 @@ impl Checklist {
     }
 
     /// Adds the items that a survey shows for the first time.
-    pub(in crate::search::hunt) fn extend(
-        &mut self,
-        system: System,
-        permissions: &Permissions,
-        survey: &Survey,
-    ) {
+    pub(in crate::hunt) fn extend(&mut self, system: System, permissions: &Permissions, survey: &Survey) {
         let mut items = Vec::from_iter(permissions.groups.iter().flat_map(|group| of_group(group, survey)));
         items.extend(survey.links().into_iter().flat_map(|link| of_link(link, system, permissions)));
         items.retain(|item| !self.items.contains(item));
@@ -127,12 +122,12 @@ impl Checklist {
         self.items.extend(items);
     }
 
-    pub(in crate::search::hunt) fn is_empty(&self) -> bool {
+    pub(in crate::hunt) fn is_empty(&self) -> bool {
         self.items.is_empty()
     }
 
     /// Draws the items of a run after the first pass.
-    pub(in crate::search::hunt) fn draw(&self, rng: &mut Rng) -> Vec<Item> {
+    pub(in crate::hunt) fn draw(&self, rng: &mut Rng) -> Vec<Item> {
         // A recovery is short, so it takes many tries to hit one.
         if rng.chance(0.4) {
             let is_recovery =
@@ -144,11 +139,7 @@ impl Checklist {
     }
 
     /// Draws an item for a group that `is_wanted` accepts, or for one of its links, with a new length.
-    pub(in crate::search::hunt) fn draw_one(
-        &self,
-        is_wanted: &dyn Fn(&str) -> bool,
-        rng: &mut Rng,
-    ) -> Option<Item> {
+    pub(in crate::hunt) fn draw_one(&self, is_wanted: &dyn Fn(&str) -> bool, rng: &mut Rng) -> Option<Item> {
         let wanted = Vec::from_iter(self.items.iter().filter(|item| match &item.action {
             Action::Group(group, _) => is_wanted(group),
             Action::Link(link, _) => is_wanted(&link.from) || is_wanted(&link.to),

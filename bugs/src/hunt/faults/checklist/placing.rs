@@ -1,18 +1,19 @@
 //! Gives the items of the checklist their moments and their lengths.
 
-use sim_core::__private::{Change, Fault, PlannedFault, Trigger, TriggerCondition};
+use scenarios::format::schema::Scenario;
+use sim_core::faults::intervention::Change;
+use sim_core::faults::{Fault, PlannedFault, Trigger, TriggerCondition};
 use sim_core::{Crash, Distribution, PartitionShape, Rng, SimDuration, Target};
 
 use super::{Action, GroupAction, Item, Length, LinkAction};
-use crate::format::schema::Scenario;
-use crate::search::hunt::draws::{duration, rounded};
-use crate::search::hunt::faults::aims::Aims;
-use crate::search::hunt::faults::stretch::stretch;
-use crate::search::hunt::permissions::{KILL, POWER_LOSS, Permissions};
-use crate::search::hunt::settings::Fixed;
-use crate::search::hunt::survey::{Activity, Occasion, Survey};
-use crate::search::hunt::system::{System, ends_by_itself, faults_from, hop};
-use crate::search::hunt::trial::Trial;
+use crate::hunt::draws::{duration, rounded};
+use crate::hunt::faults::aims::Aims;
+use crate::hunt::faults::stretch::stretch;
+use crate::hunt::permissions::{KILL, POWER_LOSS, Permissions};
+use crate::hunt::settings::Fixed;
+use crate::hunt::survey::{Activity, Occasion, Survey};
+use crate::hunt::system::{System, ends_by_itself, faults_from, hop};
+use crate::hunt::trial::Trial;
 
 /// A long fault outlasts the usual timeout of 30 s, if the nodes hide theirs. It outlasts no timer beyond the maximum.
 const HIDDEN_TIMEOUT: SimDuration = SimDuration::secs(35);
@@ -20,7 +21,7 @@ const LONG_MAX: SimDuration = SimDuration::secs(70);
 /// Maximum number of kills in a row.
 const FLAPS_MAX: u64 = 12;
 
-pub(in crate::search::hunt) struct Placer<'a> {
+pub struct Placer<'a> {
     pub system: System,
     pub survey: &'a Survey,
     pub permissions: &'a Permissions,

@@ -1,7 +1,7 @@
 //! Mutates the sample histories at random and compares the checker with the plain search. The checker must always reach
 //! the correct verdict.
 
-#[path = "../../../../../../tests/common/skip.rs"]
+#[path = "../../../../../tests/common/skip.rs"]
 mod skip;
 
 use std::path::Path;
@@ -161,7 +161,7 @@ fn compare(
 
 #[test]
 fn changed_histories_are_judged_as_by_the_plain_search() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/corpora");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/corpora");
     let Ok(table) = std::fs::read_to_string(folder.join("linearizability.tsv")) else {
         return skip::without("corpora", "no ../shared/corpora beside the project");
     };

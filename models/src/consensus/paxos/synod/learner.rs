@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
-use sim_core::__private::{Effect, Step};
+use sim_core::engine::observer::Step;
+use sim_core::nodes::Effect;
 use sim_core::{Involved, Observer, Peer, Violation};
 
 use super::config::Synod;
@@ -61,7 +62,7 @@ impl Observer<Agent> for Invariants {
         self.involved.clone()
     }
 
-    fn on_engine_step(&mut self, step: &Step<'_, Agent>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, Agent>) -> ControlFlow<Violation> {
         let (at, node) = (step.at, step.node);
         let Some(Agent { settings, .. }) = step.states.get(node) else { return ControlFlow::Continue(()) };
         for effect in step.effects {

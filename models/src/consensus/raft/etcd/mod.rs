@@ -22,7 +22,7 @@ mod writes;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use sim_core::__private::Step;
+use sim_core::engine::observer::Step;
 use sim_core::{Call, Involved, Node, NodeGroup, Observer, Peer, SimDuration, Terminology, Violation};
 
 pub use config::Etcd;
@@ -46,13 +46,11 @@ pub struct MemberInvariants(Invariants);
 
 impl Observer<Member> for MemberInvariants {
     const NODES_ONLY: bool = true;
-    sim_core::released_observer!(Member);
-
     fn involved(&self) -> Option<Involved> {
         Observer::<RaftNode>::involved(&self.0)
     }
 
-    fn on_engine_step(&mut self, step: &Step<'_, Member>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, Member>) -> ControlFlow<Violation> {
         let server = |peer| step.states.get(peer).map(|member| &member.raft);
         let Some(state) = server(step.node) else { return ControlFlow::Continue(()) };
         let now = ServerStep { at: step.at, node: step.node, state };

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sim_core::__private::{Connections, Effect};
+use sim_core::nodes::{Connections, Effect};
 use sim_core::{Context, Node, PayloadItem, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time};
 
 use super::backend::Backend;

@@ -11,7 +11,7 @@ mod seen_entries;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
-use sim_core::__private::Step;
+use sim_core::engine::observer::Step;
 use sim_core::{Involved, Observer, Peer, Time, Violation};
 
 use super::log::entry::{Index, Payload, Position, Term};
@@ -128,14 +128,12 @@ impl ServerStep<'_> {
 
 impl Observer<RaftNode> for Invariants {
     const NODES_ONLY: bool = true;
-    sim_core::released_observer!(RaftNode);
-
     fn involved(&self) -> Option<Involved> {
         self.involved.clone()
     }
 
     #[inline(always)]
-    fn on_engine_step(&mut self, step: &Step<'_, RaftNode>) -> Flow {
+    fn after(&mut self, step: &Step<'_, RaftNode>) -> Flow {
         let Some(state) = step.states.get(step.node) else { return ControlFlow::Continue(()) };
         let now = ServerStep { at: step.at, node: step.node, state };
         self.check_step(&now, step.states.boots(step.node), |peer| step.states.get(peer))

@@ -1,7 +1,7 @@
 //! A log prefix that all servers must agree on: the committed entries or the applied entries.
 
-use sim_core::__private::vec_growth;
 use sim_core::Peer;
+use sim_core::collections::vec_growth;
 
 use crate::consensus::raft::log::Log;
 use crate::consensus::raft::log::entry::Index;

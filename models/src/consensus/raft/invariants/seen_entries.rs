@@ -6,8 +6,8 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::vec_growth;
 use sim_core::Peer;
+use sim_core::collections::vec_growth;
 
 use crate::consensus::raft::log::entry::{Index, Position, Term};
 

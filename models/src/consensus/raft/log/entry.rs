@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::{fmt, slice};
 
-use sim_core::__private::content_hash;
+use sim_core::env::fingerprint::content_hash;
 
 use crate::consensus::raft::membership::Membership;
 pub use crate::consensus::raft::types::{Index, Term};

@@ -4,7 +4,7 @@ pub(crate) mod entry;
 
 use std::sync::Arc;
 
-use sim_core::__private::vec_growth;
+use sim_core::collections::vec_growth;
 
 use entry::{Batch, Entry, Index, Position, Term};
 

@@ -3,8 +3,8 @@
 use std::fmt::Write as _;
 
 use serde_json::json;
-use sim_core::__private::StateSnapshot;
 use sim_core::Disk;
+use sim_core::observers::recording::StateSnapshot;
 
 use crate::consensus::raft::config::Raft;
 use crate::consensus::raft::log::entry::Payload;

@@ -1,8 +1,8 @@
 //! Facts about the membership: a server's configuration, and the overrides with which a viewer changes it.
 
 use serde::Serialize;
-use sim_core::__private::content_hash;
 use sim_core::Peer;
+use sim_core::env::fingerprint::content_hash;
 
 use crate::consensus::diagram::FOLLOWERS_SHOWN;
 use crate::consensus::raft::membership::Membership;

@@ -7,7 +7,7 @@ mod members;
 use std::fmt::Write as _;
 
 use serde_json::{Value, json};
-use sim_core::__private::StateSnapshot;
+use sim_core::observers::recording::StateSnapshot;
 use sim_core::{LogEntry, Peer};
 
 use super::log::Log;

@@ -11,7 +11,7 @@ mod quorum;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use sim_core::__private::Step;
+use sim_core::engine::observer::Step;
 use sim_core::{Call, Involved, Node, NodeGroup, Observer, Peer, Terminology, Violation};
 
 use super::{NodeConfig, Zab};
@@ -110,13 +110,11 @@ pub struct Invariants(super::Invariants);
 
 impl Observer<QuorumPeer> for Invariants {
     const NODES_ONLY: bool = true;
-    sim_core::released_observer!(QuorumPeer);
-
     fn involved(&self) -> Option<Involved> {
         self.0.involved()
     }
 
-    fn on_engine_step(&mut self, step: &Step<'_, QuorumPeer>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &Step<'_, QuorumPeer>) -> ControlFlow<Violation> {
         let Some(node) = step.states.get(step.node) else { return ControlFlow::Continue(()) };
         self.0.compare(step.at, &node.server)
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sim_core::__private::{Connections, Effect};
+use sim_core::nodes::{Connections, Effect};
 use sim_core::{Context, Node, PayloadItem, Peer, Reply, Request, SyncId, SyncResult};
 
 use super::config::ZooKeeper;

@@ -19,7 +19,7 @@ pub(crate) mod views;
 
 use std::sync::Arc;
 
-use sim_core::__private::{Gap, Topic};
+use sim_core::records::progress::{Gap, Topic};
 use sim_core::{Call, NodeGroup, Peer, Terminology, Time};
 
 use crate::interface::capabilities::Probes;

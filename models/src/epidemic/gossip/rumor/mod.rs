@@ -16,7 +16,7 @@ pub(crate) mod node;
 
 use std::sync::Arc;
 
-use sim_core::__private::{Gap, Topic};
+use sim_core::records::progress::{Gap, Topic};
 use sim_core::{Call, NetworkConfig, NodeGroup, Peer, SimDuration, Terminology};
 
 use crate::interface::capabilities::Probes;

@@ -3,7 +3,7 @@
 
 use std::collections::VecDeque;
 
-use sim_core::__private::NodeHarness;
+use sim_core::nodes::test_harness::NodeHarness;
 use sim_core::{Peer, Rng, SyncId, SyncResult};
 
 use super::{Script, Text, sync_of};

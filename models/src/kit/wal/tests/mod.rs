@@ -6,7 +6,8 @@ mod driven;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use sim_core::__private::{Effect, Effects, NodeHarness};
+use sim_core::nodes::Effect;
+use sim_core::nodes::test_harness::{Effects, NodeHarness};
 use sim_core::{Context, Node, Peer, Rng, SyncId, SyncResult};
 
 use super::{Record, Recovery, Wal, frame};

@@ -10,7 +10,7 @@
 //! (`TopicConfig`); KIP-534 on when tombstones are removed.
 
 mod cleaner;
-pub(crate) mod config;
+pub mod config;
 mod segments;
 
 pub(super) use segments::compact;

@@ -6,7 +6,7 @@ mod hosted;
 mod node;
 mod validate;
 
-use sim_core::__private::ClientConfig;
+use sim_core::clients::ClientConfig;
 use sim_core::{Call, NodeGroup, Peer, SimDuration, Terminology, Time};
 
 use super::groups::config::{Commit, ConsumerGroup};

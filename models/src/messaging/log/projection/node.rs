@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use sim_core::__private::{Connections, ScheduledWork};
+use sim_core::nodes::{Connections, ScheduledWork};
 use sim_core::{Key, Node, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time, Value};
 
 use super::config::Projection;

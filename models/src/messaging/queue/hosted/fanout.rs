@@ -5,7 +5,8 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use sim_core::__private::{Connections, Effect, StateSnapshot};
+use sim_core::nodes::{Connections, Effect};
+use sim_core::observers::recording::StateSnapshot;
 use sim_core::{Node, PayloadItem, Peer, Reply, Request, RequestId, SimDuration, SyncId, SyncResult, Value};
 
 use super::QueueNode;

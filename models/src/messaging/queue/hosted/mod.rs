@@ -7,7 +7,7 @@ mod fanout;
 mod publisher;
 mod task_queue;
 
-use sim_core::__private::StateSnapshot;
+use sim_core::observers::recording::StateSnapshot;
 use sim_core::{Node, Value};
 
 use super::HostedQueue;

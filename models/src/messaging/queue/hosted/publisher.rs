@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sim_core::__private::Connections;
+use sim_core::nodes::Connections;
 use sim_core::{Node, Operation, Peer, Reply, Request, RequestId, SimDuration, Time};
 
 use super::task_queue::{Ctx, Message, Timer};

@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use sim_core::__private::{Connections, Effect, StateSnapshot};
+use sim_core::nodes::{Connections, Effect};
+use sim_core::observers::recording::StateSnapshot;
 use sim_core::{
     Call, Context, Key, Node, Operation, PayloadItem, Peer, Reply, Request, RequestId, SimDuration, SyncId,
     SyncResult, Value,

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sim_core::__private::StateSnapshot;
+use sim_core::observers::recording::StateSnapshot;
 use sim_core::{Call, Key, Operation, Value};
 
 use super::message::Ctx;

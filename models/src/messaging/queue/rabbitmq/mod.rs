@@ -27,7 +27,9 @@ mod view;
 
 use std::sync::Arc;
 
-use sim_core::__private::{ClientConfig, OperationKind, node_enum};
+use sim_core::clients::ClientConfig;
+use sim_core::clients::workload::OperationKind;
+use sim_core::nodes::node_enum;
 use sim_core::{Call, Distribution, NodeGroup, Peer, Reply, Request, Routing, SimDuration, Terminology};
 
 use crate::consensus::raft::{self, Raft, RaftConfig};

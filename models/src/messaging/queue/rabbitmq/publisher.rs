@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sim_core::__private::Connections;
+use sim_core::nodes::Connections;
 use sim_core::{Call, Node, Peer, Reply, Request, RequestId, Value};
 
 use super::NodeConfig;

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::__private::{Contract, Obligations, SubscriptionTerms};
+use sim_core::records::audit::{Contract, Obligations, SubscriptionTerms};
 
 use crate::services::plan::transactions::outbox;
 use crate::services::settings::store::is_read;

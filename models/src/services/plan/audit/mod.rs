@@ -11,8 +11,8 @@ use std::hint::cold_path;
 use std::ops::Range;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use sim_core::__private::{Contract, Fact, FactKind, Subject};
 use sim_core::Peer;
+use sim_core::records::audit::{Contract, Fact, FactKind, Subject};
 
 use super::{Part, PartKind};
 use crate::services::messages::{Baggage, Ctx};

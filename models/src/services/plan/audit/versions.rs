@@ -5,8 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::Subject;
 use sim_core::Peer;
+use sim_core::records::audit::Subject;
 
 /// A database, and the request that wrote the value. The default subject stands for any database.
 pub(super) type Version = (Subject, u64);

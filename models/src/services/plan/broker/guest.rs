@@ -3,7 +3,9 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use sim_core::__private::{Effect, FxIndexMap, StateSnapshot};
+use sim_core::collections::FxIndexMap;
+use sim_core::nodes::Effect;
+use sim_core::observers::recording::StateSnapshot;
 use sim_core::{Key, Node, Peer, Reply, Request, RequestId, SimDuration, SyncId, SyncResult, Time, Value};
 
 use super::cluster::HostedCluster;

@@ -7,7 +7,7 @@ use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use sim_core::__private::Series;
+use sim_core::records::series::Series;
 use sim_core::{SimDuration, Time};
 
 use super::cluster::HostedCluster;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use sim_core::__private::{Fact, FactKind, Subject};
+use sim_core::records::audit::{Fact, FactKind, Subject};
 use sim_core::{Answer, Call, Key, Operation, Peer, Reply, RequestId, Token, Value};
 
 use super::HOPS_MAX;

@@ -6,7 +6,7 @@ pub(crate) mod wait_graph;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use sim_core::__private::Series;
+use sim_core::records::series::Series;
 use sim_core::{Peer, SimDuration, Time};
 
 use super::names::intern;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::Subject;
+use sim_core::records::audit::Subject;
 
 /// The state of each effect of each request.
 #[derive(Debug, Default)]

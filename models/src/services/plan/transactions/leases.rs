@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::Subject;
+use sim_core::records::audit::Subject;
 use sim_core::{Key, Peer, Time};
 use xxhash_rust::xxh3::xxh3_64;
 

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use sim_core::__private::Subject;
+use sim_core::records::audit::Subject;
 
 use super::database::extensions::{Extensions, StoreCall};
 use super::program::Program;

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use sim_core::__private::StateSnapshot;
+use sim_core::observers::recording::StateSnapshot;
 use sim_core::{Key, Peer, Reply, Rng, SimDuration, SyncId, SyncResult, Time};
 
 use super::tasks::Tasks;

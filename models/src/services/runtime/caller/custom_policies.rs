@@ -1,6 +1,6 @@
 //! The user's own policies on a node's outgoing edges: their hints and errors.
 
-use sim_core::__private::custom_policy::Decider;
+use sim_core::policy::custom::decider::Decider;
 
 use super::Caller;
 use crate::services::messages::Ctx;

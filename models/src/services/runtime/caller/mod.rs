@@ -3,7 +3,7 @@
 //!
 //! Policies queue actions that the node processes one at a time, so nothing here calls back into the node.
 
-pub(crate) mod balancer;
+pub mod balancer;
 mod connections;
 mod custom_policies;
 pub(crate) mod discovery;
@@ -18,7 +18,8 @@ mod telemetry;
 
 use std::hint::cold_path;
 
-use sim_core::__private::{FxIndexMap, SharedPolicies};
+use sim_core::collections::FxIndexMap;
+use sim_core::policy::stack::shared::SharedPolicies;
 use sim_core::{Peer, Time};
 
 use super::metrics::EdgeCounters;

@@ -1,11 +1,12 @@
 //! The state and metrics of a node's outgoing edges.
 
-use sim_core::__private::{Series, StateSnapshot};
 use sim_core::Peer;
+use sim_core::observers::recording::StateSnapshot;
+use sim_core::records::series::Series;
 
 use super::Caller;
-use crate::facts::{Dependency, OpenAttempt};
 use crate::interface::StateView;
+use crate::interface::facts::{Dependency, OpenAttempt};
 use crate::services::messages::Ctx;
 use crate::services::plan::names::intern;
 use crate::services::plan::{Part, Plan};

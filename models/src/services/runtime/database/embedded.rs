@@ -2,7 +2,8 @@
 //!
 //! An embedded node sees node ids relative to its database, starting at 0.
 
-use sim_core::__private::{Effect, StateSnapshot};
+use sim_core::nodes::Effect;
+use sim_core::observers::recording::StateSnapshot;
 use sim_core::{Context, Node, Peer, Reply, Request, RequestId, SimDuration, SyncId, SyncResult, Time};
 
 use crate::interface::capabilities::StartUpWait;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::__private::Fact;
+use sim_core::records::audit::Fact;
 use sim_core::{Key, Peer, SimDuration, Time, Value};
 
 use super::Database;

@@ -6,7 +6,7 @@
 
 use std::cmp::Reverse;
 
-use sim_core::__private::StateSnapshot;
+use sim_core::observers::recording::StateSnapshot;
 use sim_core::{Peer, SimDuration, Time};
 
 use crate::services::messages::{Ctx, Message};

@@ -1,7 +1,7 @@
 //! The manager node of a service, which runs its autoscaler, its controller, or both.
 
-use sim_core::__private::StateSnapshot;
-use sim_core::__private::custom_policy::Decider;
+use sim_core::observers::recording::StateSnapshot;
+use sim_core::policy::custom::decider::Decider;
 use sim_core::{Peer, Time};
 
 use super::controller::{Controller, Deployment};

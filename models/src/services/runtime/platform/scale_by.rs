@@ -1,6 +1,9 @@
 //! Asks the user's own policy for the number of instances.
 
-use sim_core::__private::custom_policy::{CustomPolicy, Decider, Decision, ServiceLoad};
+use sim_core::policy::custom::decider::Decider;
+use sim_core::policy::custom::decision::Decision;
+use sim_core::policy::custom::inputs::ServiceLoad;
+use sim_core::policy::custom::settings::CustomPolicy;
 use sim_core::{SimDuration, Time};
 
 use super::desired_replicas::{InstanceMetric, Metrics};

@@ -1,13 +1,13 @@
 //! The metrics, trace spans and visible state of a proxy.
 
-use sim_core::__private::StateSnapshot;
+use sim_core::observers::recording::StateSnapshot;
 use sim_core::{Peer, Time, TraceSpan};
 
 use super::relay::{Env, Relay};
 use super::requests::{Attempt, Request, Stage};
 use super::rules::End;
-use crate::facts::{Dependency, HeldAttempts, Occupancy, OpenAttempt};
 use crate::interface::StateView;
+use crate::interface::facts::{Dependency, HeldAttempts, Occupancy, OpenAttempt};
 use crate::services::messages::{Baggage, Ctx};
 use crate::services::plan::Part;
 use crate::services::policy::Outcome;

@@ -1,8 +1,9 @@
 //! Admission by the user's own policy.
 
-use sim_core::__private::content_hash;
-use sim_core::__private::custom_policy::{Admission, Arrival, Completion};
 use sim_core::Time;
+use sim_core::env::fingerprint::content_hash;
+use sim_core::policy::custom::inputs::{Arrival, Completion};
+use sim_core::policy::custom::interface::Admission;
 
 use super::job::{Job, NewJob};
 use super::{Env, Server};

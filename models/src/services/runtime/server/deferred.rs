@@ -1,7 +1,7 @@
 //! Work that goes on after a request's reply. The clients' history does not show it, so it is measured like a subscription.
 
-use sim_core::__private::Series;
 use sim_core::Time;
+use sim_core::records::series::Series;
 
 use super::job::JobSource;
 use super::local_jobs::Starter;

@@ -2,7 +2,7 @@
 
 use std::hint::cold_path;
 
-use sim_core::__private::FactKind;
+use sim_core::records::audit::FactKind;
 use sim_core::{Distribution, SimDuration};
 
 use super::caches::LookupResult;

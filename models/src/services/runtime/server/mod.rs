@@ -27,8 +27,10 @@ mod workers;
 use std::collections::VecDeque;
 use std::hint::cold_path;
 
-use sim_core::__private::custom_policy::{Decider, Decision};
-use sim_core::__private::{FxIndexMap, StateSnapshot};
+use sim_core::collections::FxIndexMap;
+use sim_core::observers::recording::StateSnapshot;
+use sim_core::policy::custom::decider::Decider;
+use sim_core::policy::custom::decision::Decision;
 use sim_core::{Peer, Time, TraceSpan};
 
 use super::caller::Caller;

@@ -1,7 +1,8 @@
 //! Autoscaling settings in scenario files. The `scaler` module applies them.
 
 use serde::{Deserialize, Serialize};
-use sim_core::__private::custom_policy::{CustomPolicy, Decision};
+use sim_core::policy::custom::decision::Decision;
+use sim_core::policy::custom::settings::CustomPolicy;
 use sim_core::{Bytes, Describe, Distribution, Rate, Ratio, SimDuration};
 
 use super::utilization::Utilization;

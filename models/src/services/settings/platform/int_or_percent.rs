@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use serde::de::{Error, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use sim_core::__private::Shape;
+use sim_core::types::describe::Shape;
 use sim_core::{Describe, Ratio};
 
 /// A number of instances, or a share of them.

@@ -3,8 +3,10 @@
 use std::str::FromStr;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use sim_core::__private::{Shape, from_text, percent_trimmed};
 use sim_core::Describe;
+use sim_core::types::describe::Shape;
+use sim_core::types::number::percent_trimmed;
+use sim_core::types::quantity::from_text;
 
 /// A share that may exceed 100%. A bare number above 1 is a percentage, like `averageUtilization`.
 #[derive(Clone, Copy, Debug, PartialEq)]

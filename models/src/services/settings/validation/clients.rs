@@ -1,7 +1,8 @@
 //! Validates the clients of a service graph: they must send to `users` nodes, and invoke only calls listed in
 //! `users.calls`.
 
-use sim_core::__private::{ClientConfig, OperationKind};
+use sim_core::clients::ClientConfig;
+use sim_core::clients::workload::OperationKind;
 use sim_core::{Load, Routing};
 
 use super::{Refusal, refuse};

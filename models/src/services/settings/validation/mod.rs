@@ -8,8 +8,8 @@ pub(crate) mod steps;
 mod zero_time;
 mod zones;
 
-use sim_core::__private::custom_policy::Decision;
 use sim_core::SimDuration;
+use sim_core::policy::custom::decision::Decision;
 
 use super::connections::{Connections, ConnectionsByCallee};
 use super::platform::manager_name;

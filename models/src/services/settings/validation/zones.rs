@@ -1,7 +1,7 @@
 //! Checks the zones that a graph's own settings name.
 
-use sim_core::__private::unknown_name_error;
 use sim_core::NetworkConfig;
+use sim_core::faults::target::unknown_name_error;
 
 use super::{Refusal, refuse};
 use crate::services::settings::Service;

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sim_core::__private::Connections;
+use sim_core::nodes::Connections;
 use sim_core::{Node, PayloadItem, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time};
 
 use super::config::{Patroni, seconds};

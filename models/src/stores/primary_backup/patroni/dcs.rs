@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use sim_core::__private::Connections;
+use sim_core::nodes::Connections;
 use sim_core::{Disk, Node, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time};
 
 use super::Ctx;

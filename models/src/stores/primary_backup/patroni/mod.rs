@@ -22,7 +22,7 @@ mod synchronous;
 
 use std::sync::Arc;
 
-use sim_core::__private::Hosting;
+use sim_core::nodes::Hosting;
 use sim_core::{Call, Context, EpochName, NodeGroup, Peer, RoleClass, SimDuration, Terminology, Time};
 
 use super::config::{Commit, Fencing, Replication};

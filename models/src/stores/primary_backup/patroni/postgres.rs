@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sim_core::__private::Effect;
+use sim_core::nodes::Effect;
 use sim_core::{Node, Peer, SimDuration, Time};
 
 use super::Ctx;

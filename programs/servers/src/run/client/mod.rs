@@ -10,14 +10,13 @@ mod redis;
 
 use std::net::Ipv4Addr;
 
-use programs::shortened;
-
-use super::process::{log, shown};
+use programs::diagnosis::shortened;
 use serde_json::Value as Json;
-use sim_core::__private::MachineEvent;
+use sim_core::nodes::machine::MachineEvent;
 use sim_core::{Peer, Reason, Reply, Request};
 
 use super::diagnosis::Diagnosis;
+use super::process::{log, shown};
 use super::services::RETRY_DELAY;
 use super::{Ctx, Site};
 use crate::config::ServerClient;

@@ -2,7 +2,7 @@
 
 use std::net::Ipv4Addr;
 
-use programs::shortened;
+use programs::diagnosis::shortened;
 use serde::Deserialize;
 use serde_json::Value as Json;
 

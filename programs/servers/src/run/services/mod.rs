@@ -4,9 +4,9 @@ mod readiness;
 
 use std::collections::BTreeMap;
 
-use programs::__private::ReportedState;
-use programs::__private::inspection::Subject;
-use programs::intern;
+use programs::inspection::Subject;
+use programs::message::intern;
+use programs::state::ReportedState;
 use sim_core::SimDuration;
 use supervisor::End;
 
@@ -92,7 +92,7 @@ impl Services {
     }
 
     pub(super) fn last_line(&self) -> Option<&str> {
-        self.server()?.last_output.last().filter(|_| programs::__private::secrets::shows_logs())
+        self.server()?.last_output.last().filter(|_| programs::secrets::shows_logs())
     }
 
     pub(super) fn states(&self) -> impl Iterator<Item = &ReportedState> {

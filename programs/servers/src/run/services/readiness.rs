@@ -1,6 +1,6 @@
 //! The reasons why a node is not ready, for a client, for the cluster's start and for the end of a run.
 
-use sim_core::__private::Unready;
+use sim_core::records::Unready;
 use sim_core::{Peer, Time};
 
 use super::{Phase, Role, Services};

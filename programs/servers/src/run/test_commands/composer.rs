@@ -1,6 +1,6 @@
 //! Starts a node's test commands, and judges their exits.
 
-use programs::intern;
+use programs::message::intern;
 use sim_core::SimDuration;
 use supervisor::End;
 

@@ -8,7 +8,7 @@ mod sink;
 
 use std::collections::BTreeMap;
 
-use programs::intern;
+use programs::message::intern;
 
 use super::diagnosis::Diagnosis;
 use super::{Ctx, Session, Site};

@@ -5,7 +5,7 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
 
-use programs::intern;
+use programs::message::intern;
 
 use super::satisfy;
 use crate::antithesis::EVALUATED;

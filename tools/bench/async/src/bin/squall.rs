@@ -4,13 +4,13 @@ use std::io;
 use std::sync::LazyLock;
 
 use async_bench::{HEAD_START, LATENCY, PORT, Payload, Workload, echo, exchange, measure};
-use scenarios::__private::ValidScenario;
-use scenarios::__private::registry;
-use scenarios::RunOptions;
 use serde::{Deserialize, Serialize};
 use squall_tokio::net::{TcpListener, TcpStream};
 use squall_tokio::{Node, Service, Tokio};
 use tokio::time::sleep;
+use scenarios::format::validated::ValidScenario;
+use scenarios::format::schema::registry;
+use scenarios::runner::RunOptions;
 
 static WORKLOAD: LazyLock<Workload> = LazyLock::new(Workload::chosen);
 
@@ -61,5 +61,5 @@ fn main() {
         WORKLOAD.duration,
     );
     let scenario = ValidScenario::parse("echo", &text, &[]).unwrap_or_else(|error| panic!("{error}"));
-    measure(|seed| drop(scenarios::__private::run(&scenario, seed, &RunOptions::default())));
+    measure(|seed| drop(scenarios::runner::run(&scenario, seed, &RunOptions::default())));
 }

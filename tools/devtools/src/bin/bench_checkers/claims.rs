@@ -3,10 +3,10 @@
 
 use std::path::{Path, PathBuf};
 
-use checks::__private::linearizability::Model;
-use checks::__private::linearizability::decide;
-use checks::__private::{KeyNames, Level, Workload, isolation, read_bytes, transactions};
-use checks::{Options, ParsedHistory, ReadOptions, read_file, write_jepsen_edn};
+use checks::consistency::linearizability::{Model, Options, decide};
+use checks::consistency::transactions::{self, Workload};
+use checks::consistency::weak::isolation::{self, Level};
+use checks::histories::{KeyNames, ParsedHistory, ReadOptions, read_bytes, read_file, write_jepsen_edn};
 use sim_core::{History, Value};
 
 use crate::millis;

@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use checks::__private::linearizability::Model;
-use checks::__private::{Bounds, KeyNames, Query, QueryArgs};
-use checks::{Format, ParsedHistory};
+use checks::consistency::linearizability::Model;
+use checks::histories::{Format, KeyNames, ParsedHistory};
+use checks::query::{Bounds, Query, QueryArgs};
 use sim_core::{History, SimDuration, Value};
 
 use crate::millis;

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use checks::__private::linearizability::Model;
+use checks::consistency::linearizability::Model;
 use sim_core::{Answer, Call, Entry, History, Operation, Outcome, Reason, Time, Value};
 
 /// A small deterministic random number generator (linear congruential).

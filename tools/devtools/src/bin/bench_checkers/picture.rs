@@ -4,11 +4,13 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use reports::__private::{
-    Axis, BLUE, Canvas, Chart, LABEL, MARGIN, MUTED, PAPER, Paint, Rect, SMALL, Scale, Stroke, VERMILLION,
-    WIDTH, heading,
-};
-use sim_core::__private::short;
+use reports::draw::axis::{Axis, Scale};
+use reports::draw::canvas::Canvas;
+use reports::draw::chart::{Chart, Stroke};
+use reports::draw::heading::heading;
+use reports::draw::paint::{PAPER, Paint, Rect};
+use reports::draw::style::{BLUE, LABEL, MARGIN, MUTED, SMALL, VERMILLION, WIDTH};
+use sim_core::types::number::short;
 
 const COLUMNS: usize = 4;
 const GAP: f64 = 76.0;

@@ -10,7 +10,7 @@ mod processing;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use sim_core::__private::{Connections, ScheduledWork};
+use sim_core::nodes::{Connections, ScheduledWork};
 use sim_core::{Node, Peer, Reply, Request, SimDuration, Time};
 
 use super::config::{Assignor, Commit, ConsumerGroup};

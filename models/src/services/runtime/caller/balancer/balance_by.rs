@@ -1,6 +1,9 @@
 //! The choice of an instance by the user's own policy.
 
-use sim_core::__private::custom_policy::{Candidate, CustomPolicy, Decider, Decision, response};
+use sim_core::policy::custom::decider::{Decider, response};
+use sim_core::policy::custom::decision::Decision;
+use sim_core::policy::custom::inputs::Candidate;
+use sim_core::policy::custom::settings::CustomPolicy;
 use sim_core::{Rng, SimDuration, Time};
 
 use super::Balancer;

@@ -7,7 +7,7 @@ mod events;
 mod lane;
 mod settling;
 
-use sim_core::__private::Series;
+use sim_core::records::series::Series;
 use sim_core::{Peer, Time};
 
 use crate::services::messages::address::Port;

@@ -2,7 +2,7 @@
 
 mod background_work;
 
-use sim_core::__private::Coalesce;
+use sim_core::policy::coalesce::Coalesce;
 use sim_core::{SimDuration, Time};
 
 use super::job::BackgroundWork;

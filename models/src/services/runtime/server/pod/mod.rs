@@ -5,7 +5,7 @@ mod resources;
 
 use std::hint::cold_path;
 
-use sim_core::__private::StateSnapshot;
+use sim_core::observers::recording::StateSnapshot;
 use sim_core::{SimDuration, Time};
 
 use super::lifecycle::Stage;

@@ -3,7 +3,7 @@
 mod leasing;
 mod periodic;
 
-use sim_core::__private::{FactKind, Subject};
+use sim_core::records::audit::{FactKind, Subject};
 
 use super::{Env, Server};
 use crate::services::plan::transactions::TransactionOp;

@@ -5,7 +5,7 @@
 
 use std::collections::VecDeque;
 
-use sim_core::__private::Subject;
+use sim_core::records::audit::Subject;
 use sim_core::{SimDuration, Time};
 use xxhash_rust::xxh3::xxh3_64;
 

@@ -4,7 +4,7 @@ mod cores;
 mod recycling;
 mod timed_steps;
 
-use sim_core::__private::ScheduledWork;
+use sim_core::nodes::ScheduledWork;
 use sim_core::{SimDuration, Time};
 
 use crate::services::messages::Ctx;

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
-use sim_core::__private::content_hash;
+use sim_core::env::fingerprint::content_hash;
 
 /// Hash of one coverage feature of a run.
-pub(super) type Feature = u64;
+pub type Feature = u64;
 
 /// Returns a feature for each mark, with its count bucketed by power of two.
 fn mark_features(marks: &IndexMap<String, u64>) -> BTreeSet<Feature> {
@@ -26,7 +26,7 @@ pub fn mark_coverage<'a>(runs: impl Iterator<Item = &'a IndexMap<String, u64>>) 
 
 /// The coverage features seen so far, each with the number of runs that showed it.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Coverage {
+pub struct Coverage {
     counts: BTreeMap<Feature, u64>,
     runs: u64,
     /// For each run that found new features, the features that no earlier run had.
@@ -35,7 +35,7 @@ pub(crate) struct Coverage {
 
 impl Coverage {
     /// Adds a run's features, which must be distinct.
-    pub(super) fn add(&mut self, run_features: impl IntoIterator<Item = Feature>) {
+    pub fn add(&mut self, run_features: impl IntoIterator<Item = Feature>) {
         self.runs += 1;
         let mut first = Vec::new();
         for feature in run_features {
@@ -51,12 +51,12 @@ impl Coverage {
     }
 
     /// Returns the number of runs that showed a feature.
-    pub(super) fn runs_with(&self, feature: Feature) -> u64 {
+    pub fn runs_with(&self, feature: Feature) -> u64 {
         self.counts.get(&feature).copied().unwrap_or(0)
     }
 
     /// Merges in the coverage of another hunt.
-    pub(super) fn merge(&mut self, other: Coverage) {
+    pub fn merge(&mut self, other: Coverage) {
         self.runs += other.runs;
         self.new.extend(other.new);
         for (feature, count) in other.counts {
@@ -65,13 +65,13 @@ impl Coverage {
     }
 
     /// Returns the number of distinct features seen.
-    pub(super) fn count(&self) -> usize {
+    pub fn count(&self) -> usize {
         self.counts.len()
     }
 
     /// Returns the Good-Turing estimate of the probability that the next run shows a new feature: the fraction of runs
     /// with a feature unique to them.
-    pub(super) fn chance_of_new(&self) -> f64 {
+    pub fn chance_of_new(&self) -> f64 {
         let is_single = |feature: &Feature| self.counts.get(feature) == Some(&1);
         let alone = self.new.iter().filter(|first| first.iter().any(is_single)).count();
         alone as f64 / self.runs.max(1) as f64

@@ -1,0 +1,36 @@
+//! The other tools that have each fault.
+
+/// Each fault, the tools that also have it, and the test that shows its effect.
+pub const ORIGINS: &[(&str, &str, &str)] = &[
+    ("Crash", "Jepsen, VOPR, FoundationDB, Chaos Mesh, turmoil", "a_crash_loses_memory_and_ends"),
+    ("Restart", "Jepsen, VOPR, FoundationDB, moonpool", "a_dead_lifes_timers_do_not_fire_in_the_next"),
+    ("Pause", "Jepsen, VOPR, Antithesis, FoundationDB", "a_pause_holds_everything_back_and_loses_nothing"),
+    ("Slow", "Antithesis, Chaos Mesh, stability-sim", "a_slow_node_is_late_even_where_work_is_free"),
+    (
+        "Partition",
+        "Jepsen, VOPR, FoundationDB, Antithesis, Chaos Mesh",
+        "an_isolated_node_hears_nobody_and_what_is_in_flight_is_lost",
+    ),
+    ("Loss", "Jepsen, Chaos Mesh, VOPR, Antithesis", "links_lose_delay_repeat_hold_back_and_narrow"),
+    ("Delay", "Jepsen, Chaos Mesh, Toxiproxy, FoundationDB", "links_lose_delay_repeat_hold_back_and_narrow"),
+    ("Duplicate", "Jepsen, Chaos Mesh", "links_lose_delay_repeat_hold_back_and_narrow"),
+    ("Reorder", "Jepsen, Chaos Mesh", "links_lose_delay_repeat_hold_back_and_narrow"),
+    ("Bandwidth", "Jepsen, Chaos Mesh, Toxiproxy", "links_lose_delay_repeat_hold_back_and_narrow"),
+    ("BurstLoss", "Jepsen, Chaos Mesh", "links_lose_in_bursts_damage_and_turn_large_messages_away"),
+    ("Corrupt", "Jepsen, Chaos Mesh, moonpool", "links_lose_in_bursts_damage_and_turn_large_messages_away"),
+    ("Mtu", "", "links_lose_in_bursts_damage_and_turn_large_messages_away"),
+    ("ClockForward", "Jepsen, Antithesis, Chaos Mesh", "clocks_step_and_drift_and_timers_follow_the_clock"),
+    ("ClockBack", "Jepsen, Antithesis, Chaos Mesh", "clocks_step_and_drift_and_timers_follow_the_clock"),
+    ("ClockDrift", "Jepsen, VOPR", "clocks_step_and_drift_and_timers_follow_the_clock"),
+    ("SlowDisk", "FoundationDB, moonpool, Chaos Mesh", "what_is_left_of_a_sync_proceeds_at_the_usual_speed"),
+    ("SyncFails", "moonpool", "a_sync_fails_while_the_fault_lasts_and_not_after"),
+    ("SyncLies", "moonpool", "a_sync_that_was_not_carried_out_loses_what_it_covered"),
+    ("BitFlips", "Jepsen, FoundationDB", "flipped_bits_show_at_the_next_boot"),
+    ("Truncate", "Jepsen", "the_end_of_a_file_is_lost"),
+    ("Misdirect", "VOPR, moonpool", "misdirected_writes_replace_other_sectors"),
+    ("Stale", "Jepsen", "sectors_return_to_what_they_held_when_the_fault_began"),
+    ("HotKey", "", "a_skewed_workload_asks_for_one_thing_while_the_fault_lasts"),
+    ("Unusual", "FoundationDB", "the_unusual_is_done_while_the_fault_lasts"),
+    ("Lie", "", "a_liar_repeats_itself_and_uses_other_names"),
+    ("Errors", "", "a_share_of_requests_ends_with_an_error_and_has_no_effect"),
+];
