@@ -87,7 +87,7 @@ mod cli;
 #[cfg(feature = "cli")]
 mod commands;
 #[cfg(feature = "cli")]
-mod conversion;
+pub mod conversion;
 mod findings;
 mod input;
 pub mod models;

@@ -5,8 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use bugs::hunt::exhaustive::{Search, search};
 use bugs::hunt::{Bug, Changed, Hunt, HuntOptions, ROUND, Strategy, find, hunt, hunt_with};
-use bugs::regressions::Regressions;
-use bugs::regressions::failure_of;
+use bugs::regressions::{Regressions, failure_of};
 use scenarios::format::capsule::Capsule;
 use scenarios::format::validated::ValidScenario;
 use scenarios::resolve::load;
@@ -292,4 +291,16 @@ fn a_long_fault_adds_no_jumps_of_a_clock() {
         let found = rounds(&loaded, Some(Strategy::Checklist), false, 1);
         assert_eq!(found.changed.contains_key("run.duration"), is_stretched);
     }
+}
+
+/// Tests run beside `Cargo.toml`, and a hunt stores failing runs beside a scenario's file.
+#[test]
+fn a_link_that_is_named_like_a_file_has_no_regression_file() {
+    let text = "(model: Solo(), cluster: (nodes: 1), run: (duration: \"1s\"))";
+    let link = scenarios::teaching::Link::parse(&format!(
+        "https://example.org/#scenario=Cargo.toml&text={}",
+        text.replace(' ', "")
+    ));
+    let named = link.expect("a link").load(None, &[]).expect("a scenario");
+    assert!(Regressions::of_scenario(&named).expect("no file to read").is_none());
 }

@@ -1,8 +1,7 @@
 //! Tests of PBFT, organised by the sections of the paper. The first 3f + 1 nodes are replicas, and the next node runs
 //! the client library.
 
-use models::Pbft;
-use models::consensus::pbft::{ByzantineBehavior, Liar, Timer};
+use models::consensus::pbft::{ByzantineBehavior, Liar, Pbft, Timer};
 use sim_core::{Peer, Reply, Value};
 
 use crate::common::stage::{Stage, done};

@@ -4,6 +4,7 @@
 use std::path::{Path, PathBuf};
 
 use models::consensus::paxos::Paxos;
+use models::consensus::pbft::Pbft;
 use models::consensus::zab::{Zab, ZooKeeper};
 use models::coordination::contention::Contention;
 use models::coordination::lock::LockService;
@@ -11,10 +12,10 @@ use models::coordination::transaction::Transactions;
 use models::epidemic::crdt::Crdt;
 use models::interface::Model;
 use models::messaging::log::PartitionedLog;
+use models::messaging::queue::TaskQueue;
 use models::stores::chain::Chain;
 use models::stores::primary_backup::Replication;
 use models::stores::quorum::Quorum;
-use models::{Pbft, TaskQueue};
 
 /// Collects the source files under `folder`, excluding tests. `folder` may also be a single file.
 fn sources(folder: &Path, found: &mut Vec<PathBuf>) {

@@ -11,8 +11,8 @@ use reports::data::sweep::{Parameter as SweepParameter, Point as SweepPoint, Sen
 use reports::data::{Distributions, Failure, Finding, MetricOverSeeds, Run};
 use reports::pages::atomic_write::ReportError;
 use reports::pages::fleet::{Fleet, FleetFailure};
-use reports::pages::player::{PlayerData, Source};
-use sim_core::observers::recording::Recording;
+use reports::pages::player::{Player, PlayerData, Source};
+use sim_core::observers::recording::{Annotations, Recording};
 use sim_core::{Peer, SimDuration, Time, Violation};
 
 /// Text that breaks markup unless escaped: it closes an attribute, opens an element, and contains an entity, a control
@@ -65,15 +65,9 @@ fn run_pages_with_and_without_the_player() {
     };
     let source = Source { text: HOSTILE, overrides: &texts, build: HOSTILE };
     check("run", |folder| reports::pages::write_reports::write_run(&run, folder));
-    let released = record.clone().into();
-    let run = reports::data::Run {
-        findings: &findings,
-        metrics: &metrics,
-        replay: HOSTILE,
-        about: HOSTILE,
-        ..reports::data::Run::of(&released)
-    };
-    check("live", |folder| reports::write_live(&run, &played, &source, folder));
+    let annotations = Annotations::default();
+    let player = Player::new(played, &annotations).live(&source);
+    check("live", |folder| reports::pages::write_reports::write_player(&run, &player, folder));
 }
 
 #[test]

@@ -2,9 +2,9 @@
 
 use reports::data::Run;
 use reports::data::summary::story;
-use reports::pages::player::PlayerData;
-use reports::write_played;
-use sim_core::observers::recording::Recording;
+use reports::pages::player::{Player, PlayerData};
+use reports::pages::write_reports::write_player;
+use sim_core::observers::recording::{Annotations, Recording};
 use sim_core::{Call, Outcome, Reason, Value};
 
 use crate::made::{findings, record, stale_read};
@@ -51,8 +51,9 @@ fn the_page_is_one_file_and_the_same_each_time() {
             fault_lines: &[],
             duration: sim_core::SimDuration::secs(1),
         };
+        let annotations = Annotations::default();
         let paths =
-            write_played(&reports::data::Run::of(&record.clone().into()), &played, &folder).expect("written");
+            write_player(&Run::of(&record), &Player::new(played, &annotations), &folder).expect("written");
         std::fs::read_to_string(&paths[0]).expect("the page")
     };
     let page = write();

@@ -7,7 +7,6 @@ mod graph;
 mod library;
 mod metric_laws;
 mod mutations;
-mod notations;
 mod objectives;
 mod policies;
 mod products;

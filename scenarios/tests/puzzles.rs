@@ -1,6 +1,5 @@
 //! Tests of captions and puzzles: the library's puzzles, the judge, links, and errors in the files.
 
-use bugs::regressions::Regressions;
 use scenarios::format::capsule::Capsule;
 use scenarios::format::library;
 use scenarios::format::validated::ValidScenario;
@@ -244,10 +243,6 @@ fn a_link_reads_no_file() {
         let error = link(&parts).load(None, &[]).expect_err(reason).to_string();
         assert!(error.contains(reason), "{error}");
     }
-    // Tests run beside this file, and `explore` stores failing runs beside a scenario's file.
-    let named =
-        link(&["scenario=Cargo.toml", &format!("text={}", text())]).load(None, &[]).expect("a scenario");
-    assert!(Regressions::of_scenario(&named).expect("no file to read").is_none());
     assert!(Link::parse("notes#2.ron").is_none() && Link::parse("raft/healthy").is_none());
 }
 

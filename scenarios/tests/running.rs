@@ -2,7 +2,6 @@
 
 use std::sync::atomic::AtomicBool;
 
-use bugs::explain::inspect::inspect;
 use scenarios::campaigns::Campaign;
 use scenarios::campaigns::seeds::Seeds;
 use scenarios::explore::explore;
@@ -10,6 +9,7 @@ use scenarios::format::validated::ValidScenario;
 use scenarios::resolve::load;
 use scenarios::runner::replay::{ReplayOptions, TraceFormat, command, write_trace};
 use scenarios::runner::{RunOptions, run};
+use scenarios::traces::inspect::inspect;
 use sim_core::{SimDuration, Time};
 
 fn solo(overrides: &[&str]) -> ValidScenario {

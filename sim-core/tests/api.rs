@@ -6,8 +6,8 @@ use std::time::Duration;
 use sim_core::clients::ClientConfig;
 use sim_core::clients::workload::OperationKind;
 use sim_core::engine::WorldConfig;
-use sim_core::fault::{Event, FaultLine};
 use sim_core::faults::{Fault, Trigger};
+use sim_core::faults::{FaultSpec, TriggerCondition};
 use sim_core::records::Record;
 use sim_core::{
     ConfigError, Context, Distribution, LinkConfig, Load, Node, PartitionShape, Peer, Ratio, Reply, Request,
@@ -112,9 +112,9 @@ fn a_cut_strikes_the_messages_of_one_kind() {
         let mut config = config();
         let (clients, share, only) = (false, Ratio::ONE, Some(only.to_string()));
         let cut = Fault::Partition { shape: PartitionShape::Isolate, clients, share, only };
-        config.faults.push(FaultLine::new(Trigger::At(SimDuration::ZERO), Target::One, cut));
-        let world = World::<Either>::new(config)?;
-        Ok(world.run_to_end().marks.keys().cloned().collect::<Vec<String>>())
+        config.faults.push(FaultSpec::new(Trigger::At(SimDuration::ZERO), Target::One, cut));
+        let world = World::<Either>::create(config)?;
+        Ok(world.run_to_record().marks.keys().cloned().collect::<Vec<String>>())
     };
     assert_eq!(marks("question"), Ok(vec![]));
     assert_eq!(marks("answer"), Ok(vec!["asked".to_string()]));
@@ -127,10 +127,10 @@ fn a_cut_strikes_the_messages_of_one_kind() {
 fn a_role_or_a_mark_that_no_node_has_is_refused() {
     let refusal = |when: Trigger, target: Target| {
         let mut config = config();
-        config.faults.push(FaultLine::new(when, target, Fault::Pause));
-        World::<Either>::new(config).err().map(|error| error.path)
+        config.faults.push(FaultSpec::new(when, target, Fault::Pause));
+        World::<Either>::create(config).err().map(|error| error.path)
     };
-    let on = |event: Event| Trigger::On {
+    let on = |event: TriggerCondition| Trigger::On {
         event,
         after: SimDuration::ZERO,
         skip: 0,
@@ -142,15 +142,18 @@ fn a_role_or_a_mark_that_no_node_has_is_refused() {
         refusal(Trigger::At(SimDuration::ZERO), Target::Role("leader".into())),
         Some("faults[0].target".into())
     );
-    assert_eq!(refusal(on(Event::Mark("heard".into())), Target::One), None);
-    assert_eq!(refusal(on(Event::Mark("herd".into())), Target::One), Some("faults[0].when".into()));
+    assert_eq!(refusal(on(TriggerCondition::Mark("heard".into())), Target::One), None);
+    assert_eq!(
+        refusal(on(TriggerCondition::Mark("herd".into())), Target::One),
+        Some("faults[0].when".into())
+    );
 }
 
 #[test]
 fn a_run_ends_where_its_schedule_does() {
-    let world = World::<Either>::new(config()).expect("a sound configuration");
+    let world = World::<Either>::create(config()).expect("a sound configuration");
     let end = world.end();
-    let record = world.run_to_end();
+    let record = world.run_to_record();
     assert_eq!((record.ended, end), (Time(10_000_000_000), Time(10_000_000_000)));
     assert!(!record.history.entries.is_empty());
 }

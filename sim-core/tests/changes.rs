@@ -90,9 +90,8 @@ fn a_fault_lines_luck_belongs_to_its_identity() {
     };
     let run = |lines: &[(u32, u64)]| {
         let mut config = config(3, SimDuration::ms(100));
-        config.faults = lines.iter().map(|(_, gap)| line(*gap)).collect();
+        config.faults = lines.iter().map(|&(id, gap)| FaultSpec { id: Some(id), ..line(gap) }).collect();
         let mut world: World<Beater> = World::create(config).expect("a sound configuration");
-        world.name_faults(&lines.iter().map(|(id, _)| *id).collect::<Vec<_>>());
         assert!(world.run(at(10), &mut ()).is_continue());
         let faults = world.into_record().faults;
         let strikes = faults.into_iter().filter(|fault| lines[fault.line].0 == 7);

@@ -230,7 +230,7 @@ fn operations_under_way_at_the_end_are_closed() {
     let mut config = config(3, SimDuration::ZERO);
     config.clients = vec![clients(1, 50.0, SimDuration::secs(60), 1)];
     config.network.link.latency = Distribution::Fixed(SimDuration::secs(30));
-    let record = world(config).finish();
+    let record = world(config).into_record();
     assert!(record.history.entries.len() > 300);
     assert!(record.history.entries.iter().all(|e| e.outcome == Outcome::Unknown(Reason::EndOfRun)));
 }

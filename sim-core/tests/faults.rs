@@ -414,9 +414,9 @@ fn a_fault_lasts_until_an_event() {
         named("n1"),
         Fault::partition(PartitionShape::Isolate),
     );
-    config.faults.push(isolate);
+    let until = Some(TriggerCondition::Mark("third beat".into()));
+    config.faults.push(FaultSpec { until, ..isolate });
     let mut world: World<Beater> = World::create(config).expect("a sound configuration");
-    world.end_faults([Some(sim_core::fault::Event::Mark("third beat".into()))]);
     let _ = world.run(Time(1_000_000_000), &mut ());
     assert_eq!(world.into_record().faults[0].until, Some(Time(300_000_000)));
 }
@@ -455,9 +455,9 @@ fn a_calm_line_strikes_only_after_a_time_without_faults() {
         from: SimDuration::ZERO,
         until: None,
     };
-    config.faults.push(FaultSpec::new(every, named("n1"), Fault::Restart));
+    let restart = FaultSpec::new(every, named("n1"), Fault::Restart);
+    config.faults.push(FaultSpec { quiet_period: SimDuration::ms(1_500), ..restart });
     let mut world: World<Beater> = World::create(config).expect("a sound configuration");
-    world.space_faults([SimDuration::ZERO, SimDuration::ms(1_500)]);
     let _ = world.run(at(9), &mut ());
     let injections = world.into_record().faults.into_iter().filter(|fault| fault.line == 1);
     // The fault is injected at 1 s, skipped during and just after the pause from 2 s to 4 s, and then injected every

@@ -2,6 +2,7 @@
 
 use std::ops::ControlFlow;
 
+use serde_json::{Value, json};
 use sim_core::engine::observer::{self, ErasedObserver, Step};
 use sim_core::records::Record;
 use sim_core::{Measure, NodeGroup, Observer, Peer, SimDuration, Time, Violation, World};
@@ -36,11 +37,17 @@ fn groups_may_interleave_and_clients_have_none() {
     assert_eq!([Peer::client(0), Peer::node(4)].map(|peer| record.group_of(peer)), ["", ""]);
 }
 
+/// Writes a record as `record.json` does, with other measures, and reads it again.
+fn stored_with(record: &Record, measures: Value) -> Record {
+    let mut stored = json!(record);
+    stored["measures"] = measures;
+    serde_json::from_value(stored).expect("a record")
+}
+
 #[test]
 fn a_stored_record_without_groups_falls_back_on_names() {
-    let mut record = sim_core::records::Record::from(run(&[("web", 2), ("db1", 2)]));
-    record.measures.clear();
-    assert_eq!(groups(&record.into()), ["web", "web", "db1", "db1"]);
+    let record = stored_with(&run(&[("web", 2), ("db1", 2)]), json!({}));
+    assert_eq!(groups(&record), ["web", "web", "db1", "db1"]);
 }
 
 #[test]
@@ -48,19 +55,15 @@ fn the_cost_belongs_to_no_node() {
     let mut record = Record::default();
     assert_eq!(record.cost, None);
     record.set_cost(12.345);
-    assert_eq!(record.cost, Some(12.345));
-    let stored = sim_core::records::Record::from(record);
-    assert_eq!(stored.cost(), Some(12.345));
-    assert!(stored.measures.values().flatten().all(|measure| measure.node == Peer::ENGINE));
+    let measures = json!(record)["measures"].take();
+    assert_eq!(measures["cost_billionths"][0]["node"], json!(Peer::ENGINE));
+    assert_eq!(stored_with(&Record::default(), measures).cost, Some(12.345));
 }
 
 #[test]
 fn a_stored_record_with_the_cost_at_node_0_keeps_it() {
-    let mut record = sim_core::records::Record::default();
-    let stored = Measure { at: Time::ZERO, node: Peer::node(0), value: 2_500_000_000 };
-    record.measures.insert("cost_billionths".into(), vec![stored]);
-    assert_eq!(record.cost(), Some(2.5));
-    assert_eq!(Record::from(record).cost, Some(2.5));
+    let cost = Measure { at: Time::ZERO, node: Peer::node(0), value: 2_500_000_000 };
+    assert_eq!(stored_with(&Record::default(), json!({ "cost_billionths": [cost] })).cost, Some(2.5));
 }
 
 /// Ends the run after one second, normally or with a violation.

@@ -2,6 +2,8 @@
 
 mod defaults;
 mod json_schema;
+#[cfg(test)]
+mod tests;
 
 use std::io::ErrorKind;
 

@@ -1,5 +1,4 @@
 //! All integration tests of this crate, in one binary.
 
 mod advise;
-mod deadlines;
 mod pairing;

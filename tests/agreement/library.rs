@@ -61,11 +61,12 @@ fn bad_input_is_an_error() {
 }
 
 #[test]
-fn the_released_scenario_reaches_newer_settings() {
-    let mut scenario = scenarios::resolve::load("solo/restart", &[]).unwrap().scenario;
+fn a_scenario_in_code_takes_any_setting_as_text() {
+    let mut scenario =
+        squall::Scenario::parse(scenarios::format::library::text("solo/restart").unwrap(), "test").unwrap();
     scenario.set("backoff=Exponential(base: 1ms, cap: 1s, factor: 1.5)").unwrap();
     assert!(scenario.set("factor=0").is_err());
-    scenario.clients[0].retry.attempts = 77;
+    scenario.set("clients[0].retry.attempts=77").unwrap();
     let text = scenario.to_text();
     assert!(text.contains("attempts: 77") && text.contains("factor: Some(1.5)"), "{text}");
 }

@@ -7,13 +7,13 @@ use std::process::Command;
 use std::sync::LazyLock;
 
 use models::consensus::raft::Raft;
-use scenarios::explore::Exploration;
 use scenarios::format::schema::{self, CheckSpec};
 use scenarios::resolve;
 use scenarios::runner::RunOptions;
 use scenarios::runner::panics::quietly;
 use serde_json::{Value, json};
 use sim_core::Describe as _;
+use squall::sim::Exploration;
 use squall::testing::{check, check_scenario};
 
 use crate::common::{code, err, json, out, squall};
@@ -57,12 +57,14 @@ fn assert_agree(name: &str, set: &[&str]) -> (Value, bool) {
         assert_eq!(*value, expected[key], "{name} {set:?}: {key}");
     }
     let caveats = expected["caveats"].as_array().expect("a list").iter().map(|caveat| &caveat["detail"]);
-    assert_eq!(Vec::from_iter(caveats), Vec::from_iter(&outcome.caveats()), "{name} {set:?}");
+    let own = Vec::from_iter(outcome.caveats.iter().map(ToString::to_string));
+    assert_eq!(Vec::from_iter(caveats), Vec::from_iter(&own), "{name} {set:?}");
 
     let (exit_code, explored) = command_line(&["explore", "--seeds", "1"], name, set);
     // A scenario in code has no overrides, which relax the expectation.
     let mut in_code = loaded.scenario.clone();
     in_code.expect = loaded.expects();
+    let in_code = squall::Scenario::parse(&in_code.to_text(), name).expect("a valid scenario");
     let tests = quietly(|| {
         [
             catch_unwind(|| check::<Raft>(name, set, 1)),
@@ -71,26 +73,16 @@ fn assert_agree(name: &str, set: &[&str]) -> (Value, bool) {
     });
     for test in tests {
         assert_eq!(test.is_ok(), exit_code == 0, "{name} {set:?}: {explored}");
-        test.iter().for_each(|found| assert_same_run(found, &expected));
+        test.iter().for_each(|found| assert_same_runs(found, &explored));
     }
     (expected, exit_code == 0)
 }
 
-fn assert_same_run(found: &Exploration, expected: &Value) {
-    let run = printed(&json!(found.runs[0].result.as_ref().expect("no panic")));
-    let checks = expected["checks"].as_array().expect("a list").iter();
-    let not_passed: Value = checks
-        .filter(|check| check["verdict"] != "pass")
-        .map(|check| json!({ "name": check["name"], "verdict": check["verdict"], "detail": check["detail"] }))
-        .collect();
-    let mut metrics = expected["metrics"].clone();
-    metrics.as_object_mut().expect("an object").retain(|_, value| !value.is_null());
-    assert_eq!(
-        [&run["verdict"], &run["events"], &run["not_passed"], &run["metrics"]],
-        [&expected["verdict"], &expected["events"], &not_passed, &metrics],
-        "{}",
-        found.scenario
-    );
+fn assert_same_runs(found: &Exploration, expected: &Value) {
+    let found: Value = serde_json::from_str(&found.to_json()).expect("JSON");
+    for key in ["fingerprint", "runs", "failed", "undecided", "marks", "metrics"] {
+        assert_eq!(found[key], expected[key], "{key}");
+    }
 }
 
 /// Returns the number of events of a library scenario's first seed.

@@ -37,7 +37,7 @@ fn people_are_told_in_words() {
         let until = Time::ZERO + SimDuration::ms(1200);
         let options = ReplayOptions { until, ..ReplayOptions::whole(TraceFormat::Text) };
         write_trace(&loaded, loaded.seed(), &options, &mut trace).expect("written");
-        let nodes = bugs::explain::inspect::inspect(&loaded, loaded.seed(), until).to_string();
+        let nodes = scenarios::traces::inspect::inspect(&loaded, loaded.seed(), until).to_string();
         let trace = String::from_utf8(trace).expect("text");
         complaints.extend(
             trace.lines().chain(nodes.lines()).find(|l| holds_rust(l)).map(|l| format!("{name}: {l}")),

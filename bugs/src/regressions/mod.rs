@@ -370,7 +370,7 @@ mod tests {
             check: Some("linearizable".into()),
             build: None,
         };
-        let fails = |seed: &u64| failure_of(&capsule(*seed)).is_some();
+        let fails = |seed: &u64| super::failure_of(&capsule(*seed)).is_some();
         let seeds: Vec<u64> = (1..50).filter(fails).take(2).collect();
         let names: Vec<String> =
             seeds.iter().map(|seed| saved.add(capsule(*seed)).expect("written")).collect();

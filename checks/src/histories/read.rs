@@ -30,7 +30,6 @@ pub struct Reading {
 
 /// Details of a file that are not stored in the parsed history, but help to identify the workload.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct FileDetails {
     /// The indexes of the operations with `:final? true`.
     pub final_reads: Vec<usize>,

@@ -79,7 +79,6 @@ pub enum Unended {
 
 /// The kind and the unit of a metric.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Quantity {
     pub kind: Kind,
     pub unit: Unit,

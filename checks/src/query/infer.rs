@@ -7,7 +7,6 @@ use crate::histories::{FileDetails, Format, Method, ParsedHistory};
 
 /// The models that fit the operations of a history.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Inference {
     /// The model that such operations are usually checked with; `None` if several are equally usual, or none fits.
     pub model: Option<&'static str>,

@@ -4,7 +4,6 @@ use sim_core::Peer;
 
 /// The deadlocks at one instant.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Deadlocks {
     /// The deadlocks, which have no member in common.
     pub found: Vec<Deadlock>,
@@ -14,7 +13,6 @@ pub struct Deadlocks {
 
 /// Requests that wait for each other, so that only a timeout, a cancellation or a failure can end their wait.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Deadlock {
     /// One sentence that names the resources.
     pub summary: String,

@@ -3,7 +3,6 @@
 /// A setting of scenario files that counts a model's main kind of node, such as `brokers: 3`. It is no field of the
 /// model's type: the model receives the total in [`Cluster::nodes`](super::Cluster::nodes).
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub struct NodeCount {
     /// Name of the setting.
     pub name: &'static str,

@@ -2,7 +2,6 @@
 
 /// The role of a span in its trace.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum SpanKind {
     /// Work or waiting inside one node.
     #[default]

@@ -112,11 +112,6 @@ impl<'a> StateView<'a> {
         }
         (text, self.json.or((!object.is_empty()).then_some(Value::Object(object))))
     }
-
-    /// Returns the text and the JSON that the model set, without generating any from the fields.
-    pub(crate) fn into_explicit(self) -> (String, Option<Value>) {
-        (self.text, self.json)
-    }
 }
 
 impl Deref for StateView<'_> {

@@ -266,7 +266,7 @@ mod tests {
             actual,
             ["0-20 Up follower 1", "20-40 Up leader 2", "40-90 Up follower 2", "90-100 Paused follower 2"]
         );
-        assert_eq!(lanes.elections().len(), 1);
+        assert_eq!(lanes.elections_won(&super::Roles::default()).len(), 1);
     }
 
     #[test]
@@ -278,7 +278,7 @@ mod tests {
             |at, role: &str| StatusChange { at: Time(at), node: Peer::node(0), role: role.into(), epoch: 3 };
         ended.statuses = vec![status(0, "follower"), status(60, "leader")];
         let lanes = Lanes::new(&ended);
-        assert_eq!(lanes.elections().len(), 1);
+        assert_eq!(lanes.elections_won(&super::Roles::default()).len(), 1);
         assert_eq!(lanes.lanes[0].segments.last().map(|s| (s.from, s.to)), Some((60, 62)));
     }
 

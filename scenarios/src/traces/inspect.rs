@@ -5,14 +5,15 @@
 use std::fmt;
 
 use models::interface::{ObservedAt, StateView};
-use scenarios::format::validated::ValidScenario;
-use scenarios::runner::convergence_sampler::ReplicaSampler;
-use scenarios::runner::driver::{drive_to, names};
 use serde_json::{Value, json};
 use sim_core::observers::recording::StateSnapshot;
 use sim_core::records::{Injection, ProcessEvent};
 use sim_core::types::number::trimmed;
 use sim_core::{Peer, Time};
+
+use crate::format::validated::ValidScenario;
+use crate::runner::convergence_sampler::ReplicaSampler;
+use crate::runner::driver::{drive_to, names};
 
 /// The state of all nodes at one instant of a run.
 #[derive(Clone, Debug)]
@@ -139,7 +140,7 @@ impl Inspection {
             "schema": 1,
             "scenario": self.scenario,
             "seed": self.seed,
-            "version": scenarios::format::build_id::VERSION,
+            "version": crate::format::build_id::VERSION,
             "at_ns": self.at.0,
             "events": self.events,
             "faults": faults.collect::<Value>(),

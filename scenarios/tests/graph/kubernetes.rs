@@ -1,8 +1,8 @@
 //! Tests of Deployments: autoscaler, probes, rollouts and machines together.
 
+use checks::verdict::Verdict;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::{RunOptions, run};
-use scenarios::verdict::Verdict;
 use sim_core::Time;
 use sim_core::records::Record;
 

@@ -1,6 +1,5 @@
 //! Kinds of failure: which of them clients and calls retry, and hold against an instance.
 
-use models::services::Service;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::{Outcome, RunOptions, run};
 use sim_core::{Entry, FailureRules};
@@ -199,25 +198,4 @@ fn a_clients_rules_are_part_of_the_scenario() {
     assert_eq!(load(&ruled.to_text(), &[]).expect("valid").scenario, ruled);
     ruled.clients[0].failures = FailureRules::default();
     assert_eq!(ruled, plain);
-}
-
-#[test]
-fn the_released_settings_of_a_graph_read_and_run_alike() {
-    use models::service::Service as Released;
-    for name in scenarios::format::library::names().into_iter().filter(|name| name.starts_with("deploy/")) {
-        let model = scenarios::resolve::load(name, &[]).expect("valid").scenario.model;
-        let released =
-            model.settings::<Released>().map(|own| scenarios::format::schema::ModelSpec::new(own.clone()));
-        assert_eq!(released, model.settings::<Service>().map(|_| model.clone()), "{name}");
-    }
-    let text = graph(RETRIES, ONE_REQUEST, ONCE, FAULTS[1].1);
-    let mut loaded = load(&text, &[]).expect("valid");
-    let released: Released = loaded.scenario.model.settings().cloned().expect("released settings");
-    loaded.scenario.model = scenarios::format::schema::ModelSpec::new(released);
-    assert_eq!(
-        run(&loaded, 1, &RunOptions::default()).record.fingerprint,
-        outcome(&text, &[]).record.fingerprint
-    );
-    let newer = load(&text, &["model.users.calls[0].failures.retry_on=[Reset]"]).expect("valid");
-    assert!(newer.scenario.model.settings::<Released>().is_none());
 }

@@ -8,5 +8,4 @@ mod patroni;
 mod proxies;
 mod rabbitmq;
 mod sentinel;
-mod spellings;
 mod zookeeper;

@@ -188,10 +188,3 @@ fn pbft_rejects_impossible_sizes() {
         assert!(error.contains(reason), "{error}");
     }
 }
-
-#[test]
-fn the_released_pbft_holds_only_the_released_settings() {
-    let released = |name| load(name, &[]).expect(name).scenario.model.settings::<models::Pbft>().cloned();
-    assert_eq!(released("pbft/view-change"), Some(models::Pbft::default()));
-    assert_eq!(released("lesson/byzantine-three"), None);
-}

@@ -1,9 +1,6 @@
 //! Tests of the checks `Commits`, `CatchesUp` and `Learns`: broken systems fail, sound ones pass, and a run without
 //! evidence is unknown.
 
-use std::sync::atomic::AtomicBool;
-
-use bugs::hunt::hunt;
 use checks::consistency::anomalies::describe_anomaly;
 use checks::verdict::Verdict;
 use scenarios::format::validated::ValidScenario;
@@ -281,20 +278,4 @@ fn a_check_needs_a_model_that_declares_its_progress() {
     let replaced = scenario(LOG, &["model=Chain()", "cluster.nodes=4"]).expect("a scenario");
     assert!(replaced.scenario.checks.is_empty());
     assert!(replaced.notes.concat().contains("progress: commits, catches up"), "{:?}", replaced.notes);
-}
-
-/// The plain run has no fault and passes. A member stays dead only after a long outage.
-#[test]
-#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
-fn a_hunt_finds_the_member_that_stays_dead_and_nothing_else() {
-    let anomalies = |set: &[&str]| {
-        passes(MEMBERS, set);
-        let loaded = scenario(MEMBERS, set).expect("a scenario");
-        let found =
-            hunt(&loaded, None, 1, &AtomicBool::new(false), &mut |found| found.runs < 96).expect("a hunt");
-        assert!(found.unjudged.values().map(|group| group.runs).sum::<u64>() < 10, "{:?}", found.unjudged);
-        found.bugs.into_iter().map(|bug| bug.anomaly).collect::<Vec<_>>()
-    };
-    assert_eq!(anomalies(&[SMALL_PACKETS]), ["uninformed member"]);
-    assert_eq!(anomalies(&[]), [""; 0]);
 }

@@ -42,7 +42,6 @@ use workload::WorkloadConfig;
 /// A group of identically configured clients.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(from = "text::GroupText", into = "text::GroupText")]
-#[non_exhaustive]
 pub struct ClientConfig {
     /// Number of clients.
     pub count: u32,

@@ -11,8 +11,8 @@ use crate::engine::{Core, Flow, Kind, World};
 use crate::env::fingerprint::content_hash;
 use crate::env::network::{MessageKey, MessageOverride, OverrideAction};
 use crate::env::random::{Purpose, Streams};
+use crate::faults::FaultKind;
 use crate::faults::intervention::{Change, Entity};
-use crate::faults::{FaultKind, FaultSpec};
 use crate::records::{FaultParameters, Injection, Record};
 use crate::types::config_error::ConfigError;
 use crate::types::peer::Peer;
@@ -39,10 +39,6 @@ pub(super) struct EarlyTimeout {
 }
 
 impl<N: EngineNode> World<N> {
-    pub(crate) fn fault_specs_mut(&mut self) -> impl Iterator<Item = &mut FaultSpec> {
-        self.core.plan.lines.iter_mut().map(|line| &mut line.spec)
-    }
-
     /// Registers interventions, such as dropping one message or reseeding one node. Call before the run starts. The
     /// record lists each applied intervention among its faults, numbered after the entries of the fault plan.
     ///

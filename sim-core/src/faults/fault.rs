@@ -13,7 +13,6 @@ use crate::types::units::{Bandwidth, Bytes, Ratio};
 /// Kind of fault to inject into the targets.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub enum Fault {
     /// The process crashes, and restarts when the fault ends.
     Crash(Crash),
@@ -151,7 +150,6 @@ pub enum Fault {
 
 /// Part of a real server that stalls.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
-#[non_exhaustive]
 pub enum StallScope {
     /// All its processes, as after SIGSTOP.
     Server,

@@ -9,7 +9,6 @@ use crate::types::units::Ratio;
 
 /// A fault to inject: when, where and for how long.
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct FaultSpec {
     /// Time or event that triggers an injection.
     pub when: Trigger,

@@ -20,7 +20,6 @@ pub struct Status {
 
 /// A side effect that a handler emits and the engine then executes.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub enum Effect<M, T> {
     /// Send a message to a node, possibly the sender itself.
     Send {

@@ -8,7 +8,6 @@ use crate::types::units::Ratio;
 
 /// The way in which an attempt failed, as its caller sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Describe)]
-#[non_exhaustive]
 pub enum FailureKind {
     /// No connection: the process is down or draining, no instance is available, or connecting timed out. The attempt
     /// had no effect.
@@ -28,7 +27,6 @@ pub enum FailureKind {
 /// as marks such as `request reset` and `call reset`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct FailureRules {
     /// Kinds that are retried. Default: all, but a client does not retry a definite failure that the model reports,
     /// such as an aborted transaction or the failed call of a service graph's users.
@@ -60,7 +58,6 @@ pub struct FailureRules {
 /// limit fails, and the run records the mark `retry budget empty`.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct ConcurrentRetries {
     /// Number of concurrent retries that are allowed at any load.
     pub min: u32,
@@ -71,7 +68,6 @@ pub struct ConcurrentRetries {
 
 /// Handling of a reply that arrives after its attempt has timed out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
-#[non_exhaustive]
 pub enum LateReplies {
     /// The reply completes the operation if that is still pending, as when all attempts share one connection.
     Accept,

@@ -24,7 +24,6 @@ use crate::types::time::SimDuration;
 /// calls, and one after the `Retry` counts attempts.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub enum Layer {
     /// Time limit for a call's passage through all later layers, including the wait for the reply.
     Timeout(SimDuration),

@@ -27,7 +27,6 @@ pub struct Fact {
 
 /// A fact with the time and node at which it was recorded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct RecordedFact {
     /// The fact.
     pub fact: Fact,
@@ -95,7 +94,6 @@ fact_kinds! {
 
 /// The obligations of a model, against which checkers judge its facts.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Contract {
     /// Whether one write to a store may stand for several requests of the same key.
     pub merges_writes: bool,
@@ -111,7 +109,6 @@ pub struct Contract {
 
 /// The obligations of one kind of operation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Obligations {
     /// Name of the operation, such as `shop/checkout`.
     pub name: String,
@@ -127,7 +124,6 @@ pub struct Obligations {
 
 /// The obligations of one subscription to a topic.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct SubscriptionTerms {
     /// Name of the topic.
     pub topic: String,

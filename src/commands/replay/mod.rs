@@ -104,7 +104,7 @@ pub fn replay(args: &ReplayArgs) -> Result<ExitCode, CliError> {
         return Ok(ExitCode::SUCCESS);
     }
     if let Some(at) = &args.at {
-        let seen = bugs::explain::inspect::inspect(&capsule.loaded, seed, parse_time(at)?);
+        let seen = scenarios::traces::inspect::inspect(&capsule.loaded, seed, parse_time(at)?);
         if args.json {
             crate::terminal::print_json(&seen.json())?;
         } else {

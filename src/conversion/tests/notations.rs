@@ -4,8 +4,9 @@ use scenarios::format::error::ScenarioError;
 use scenarios::format::library;
 use scenarios::format::validated::ValidScenario;
 use serde_json::json;
-use squall::conversion::{FileKind, Notation, convert};
 use studies::advise::{Requirements, STARTER};
+
+use crate::conversion::{FileKind, Notation, convert};
 
 const RON: &str = r#"(
     model: Raft(heartbeat: "40ms"),
@@ -86,7 +87,7 @@ fn other_spellings_mean_the_same() {
 
 #[test]
 fn the_examples_in_the_book_are_valid() {
-    let blocks = include_str!("../../book/src/yaml.md").split("```yaml\n").skip(1);
+    let blocks = include_str!("../../../book/src/yaml.md").split("```yaml\n").skip(1);
     let examples = Vec::from_iter(blocks.filter_map(|block| block.split("```").next()));
     let loaded = parse(examples[0], &[]).unwrap_or_else(|reason| panic!("{reason}"));
     assert_eq!(loaded.scenario.clients[1].count, 3);

@@ -1,7 +1,8 @@
 //! A value in a product's own spelling gives the same scenario as in Squall's.
 
 use scenarios::format::validated::ValidScenario;
-use squall::conversion::{Notation, convert};
+
+use crate::conversion::{Notation, convert};
 
 /// A model in YAML, with `@` in place of the value. The path to the value, for `--set`.
 type Site = (String, String);

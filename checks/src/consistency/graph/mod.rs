@@ -7,7 +7,7 @@ pub(crate) mod components;
 mod paths;
 pub(crate) mod topological;
 
-pub use components::{Components, components};
+pub use components::components;
 pub use paths::{Searcher, shortest_cycle};
 pub use topological::topological;
 

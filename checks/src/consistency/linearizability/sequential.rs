@@ -23,12 +23,6 @@ const SHRINK_MAX: usize = 400;
 /// Maximum number of configurations that one shrinking attempt may search.
 const ATTEMPT_MAX: u64 = 20_000;
 
-/// Checks that a history is sequentially consistent with respect to `model`.
-#[must_use]
-pub fn check(history: &History, model: Model, options: &Options) -> Verdict {
-    verdict(history, model, options).unwrap_or_else(|| explain(history, model, options))
-}
-
 /// Returns a pass or unknown verdict, or `None` for a violation. In that case, call [`explain`] to get the witness.
 pub(crate) fn verdict(history: &History, model: Model, options: &Options) -> Option<Verdict> {
     if decide(history, model, options).word() == "pass" {

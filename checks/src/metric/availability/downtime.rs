@@ -22,7 +22,6 @@ const PAUSE_INTERVALS: u64 = 21;
 
 /// The longest outage seen by a set of operations.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Downtime {
     /// The estimated length of the outage.
     pub length: SimDuration,

@@ -19,7 +19,6 @@ const SAMPLES: u64 = 400;
 
 /// The progress of one subscription.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Progress {
     /// `TOPIC/SUBSCRIPTION`, the name of a consumer group, or `workers`.
     pub name: String,

@@ -14,7 +14,6 @@ use super::{measures_named, service_of, window};
 
 /// The use of one pool or lock. Each series adds up the peaks of the service's instances in each window.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ResourceUse {
     /// `SERVICE/NAME`.
     pub name: String,

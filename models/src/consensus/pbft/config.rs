@@ -8,7 +8,6 @@ use sim_core::{Describe, SimDuration};
 /// Byzantine Fault Tolerance" (1999).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Pbft {
     /// Number of Byzantine replicas tolerated (f in the paper). Default: 1, so nodes 0 to 3 are replicas.
     #[describe(size)]

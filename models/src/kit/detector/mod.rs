@@ -198,15 +198,6 @@ impl PeerMonitor {
     pub fn suspects(&self, now: Time) -> bool {
         now >= self.deadline()
     }
-
-    /// Returns the suspicion level φ, or `None` if this is not a phi accrual detector.
-    #[must_use]
-    pub fn phi(&self, now: Time) -> Option<f64> {
-        match &self.kind {
-            Kind::Phi(intervals) => Some(intervals.phi(now.since(self.at))),
-            _ => None,
-        }
-    }
 }
 
 #[cfg(test)]

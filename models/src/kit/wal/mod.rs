@@ -289,6 +289,7 @@ impl<R: Record + 'static> Wal<R> {
 
     /// Returns whether the active file is empty.
     #[must_use]
+    #[cfg(test)]
     pub fn is_empty(&self) -> bool {
         self.len == 0
     }

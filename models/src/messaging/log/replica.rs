@@ -85,12 +85,13 @@ impl Log {
     }
 
     /// Iterates over the records of the batches that end at or before `until`, skipping compacted records.
+    #[cfg(test)]
     pub fn records(&self, until: u64) -> impl Iterator<Item = &Record> {
         let entries = self.entries.iter().take_while(move |entry| entry.end() <= until);
         entries.flat_map(|entry| &entry.batch.records).filter(|record| !record.is_removed())
     }
 
-    /// Returns the values of those [`Log::records`] that have this key.
+    /// Returns the values of the records with this key, in the batches that end at or before `until`.
     pub(super) fn values_of(&mut self, key: Option<Key>, until: u64) -> Vec<Value> {
         let known = self.reads.entry(key).or_default();
         for entry in &self.entries[known.entries..] {
@@ -135,6 +136,7 @@ impl Log {
     }
 
     /// Appends a batch without a timestamp, for logs that never remove records.
+    #[cfg(test)]
     pub fn append(&mut self, epoch: u64, batch: Arc<Batch>) -> &Entry {
         self.append_at(epoch, Time::ZERO, batch)
     }

@@ -116,7 +116,6 @@ pub struct DbCall {
 
 /// A message between the nodes of a service graph.
 #[derive(Clone, PartialEq)]
-#[non_exhaustive]
 pub enum Message {
     /// A request from a caller to an instance.
     Call {

@@ -64,7 +64,6 @@ pub struct Plan {
 
 /// A group of nodes with one role: the users, a service, a topic, a database, an autoscaler or a controller.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Part {
     /// Name used for the group's nodes and metrics.
     pub name: &'static str,
@@ -149,15 +148,6 @@ impl Clone for Ledger {
 }
 
 impl Ledger {
-    /// Returns a ledger that shares this one's entries.
-    pub(crate) fn share(&self) -> Ledger {
-        Ledger {
-            effects: Arc::clone(&self.effects),
-            unwritten: Arc::clone(&self.unwritten),
-            flag_seed: Arc::clone(&self.flag_seed),
-        }
-    }
-
     /// Returns a number in `0..1` for the user with this key. It is the same throughout a run, and differs between runs.
     pub(in crate::services) fn flag_draw(&self, key: u64) -> f64 {
         unit(key.wrapping_add(self.flag_seed.get().copied().unwrap_or(0)))

@@ -14,7 +14,6 @@ use crate::services::settings::{LockMode, Times};
 
 /// A service's steps, compiled to instructions.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Program {
     /// Instructions. A job finishes at `Op::End` or after the last instruction.
     pub ops: Vec<Op>,
@@ -87,7 +86,6 @@ pub enum Op {
 
 /// An instruction that `server::flow` executes. `end` is the index of the instruction after the whole step.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub enum Control {
     /// Suspends the job for a sampled duration.
     Wait(Distribution),

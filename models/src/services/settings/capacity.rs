@@ -10,7 +10,6 @@ use crate::interface::planning::{Ranged, Unknown};
 /// requests than were recorded.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub enum Capacity {
     /// The traces show a queue that this capacity explains, or you know the capacity.
     Measured,
@@ -32,7 +31,6 @@ pub enum Capacity {
 /// `capacity` try the range, unless an override sets the value.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Ranges {
     /// Range of `workers`. `capacity: Measured` cancels it. Default: none.
     pub workers: Option<(u32, u32)>,

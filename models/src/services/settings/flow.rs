@@ -11,7 +11,6 @@ pub(super) const COUNT_MAX: u32 = 100_000;
 /// A distribution of counts. A draw is at most 100,000.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub enum Times {
     /// Constant count. A bare number means the same.
     Fixed(u32),
@@ -39,7 +38,6 @@ pub enum Times {
 /// A stage of a saga: a local transaction, and the steps that undo it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct SagaStage {
     /// Steps of the stage.
     pub steps: Vec<Step>,

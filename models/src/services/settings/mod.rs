@@ -51,7 +51,6 @@ pub use transactions::{JobSpec, LeaseSpec};
 /// A graph of services under load: users, services and topics.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Service {
     /// Users that send requests into the graph. Their nodes come first in the cluster. Default: one node,
     /// which calls the entry points of the scenario's `load` without policies.
@@ -96,7 +95,6 @@ pub struct Service {
 /// in one hop. A fault hits the users only if it names them.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Users {
     /// Number of user nodes, each with its own policies and balancer. Clients with the routing `Node(i)` send to user
     /// node i; with `Local`, each client has its own node. Default: 1.
@@ -136,7 +134,6 @@ impl Default for Users {
 /// A service.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct ServiceSpec {
     /// Number of instances; with `autoscale`, the number at the start. Default: 1.
     #[serde(default = "one")]
@@ -396,7 +393,6 @@ pub struct Pauses {
 /// has leaked, and the run records the mark `worker restarted`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Recycle {
     /// Number of requests after which a worker restarts.
     pub max_requests: u32,

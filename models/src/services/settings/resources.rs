@@ -8,7 +8,6 @@ use super::ServiceSpec;
 /// A pool of equal units, such as database connections. A `Hold` step takes one unit.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct PoolSpec {
     /// Number of units, at least 1.
     #[describe(size)]
@@ -32,7 +31,6 @@ pub struct PoolSpec {
 /// A lock that `Lock` steps hold: either one request exclusively, or any number of requests together.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct LockSpec {
     /// Maximum wait for the lock, like PostgreSQL's `lock_timeout`. The request then fails, and the run records the mark
     /// `lock timeout`. Default: none.
@@ -56,7 +54,6 @@ pub struct LockSpec {
 
 /// Order of the requests that wait for a pool or a lock.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
-#[non_exhaustive]
 pub enum WaitOrder {
     /// First in, first out.
     #[default]
@@ -71,7 +68,6 @@ pub enum WaitOrder {
 
 /// The instances that share a pool or a lock.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
-#[non_exhaustive]
 pub enum ResourceScope {
     /// Each instance has its own, in the memory of its process.
     #[default]
@@ -83,7 +79,6 @@ pub enum ResourceScope {
 
 /// Mode in which a step holds a lock.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
-#[non_exhaustive]
 pub enum LockMode {
     /// Together with other shared holders, like a reader.
     Shared,

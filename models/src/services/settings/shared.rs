@@ -11,7 +11,6 @@ use crate::services::policy::Layer;
 /// An override of an edge, such as `web->api=[…]`, names the policies that it writes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Shared {
     /// Name of the call's `TokenBucket`, `LeakyBucket`, `Throttle`, `Concurrency` and `ConcurrencyLimits`.
     #[serde(skip_serializing_if = "Option::is_none")]

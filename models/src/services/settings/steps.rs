@@ -201,7 +201,6 @@ pub enum Step {
 /// A call from a node to a service or a topic.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Edge {
     /// Name of the service, proxy, database or topic.
     pub to: String,

@@ -16,7 +16,6 @@ use crate::stores::primary_backup::Reads;
 /// cannot serve a call forwards it to the responsible node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct StoreSpec {
     /// Number of nodes. `Patroni` adds its DCS to them, and `Sentinel` its sentinels.
     #[describe(size)]

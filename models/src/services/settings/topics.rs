@@ -20,7 +20,6 @@ const DEFAULT_BACKOFF: SimDuration = SimDuration::secs(1);
 /// one node keeps the messages in memory, so a crash loses them.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct TopicSpec {
     /// Subscriptions that receive each message.
     pub subscriptions: Vec<Subscription>,
@@ -44,7 +43,6 @@ pub struct TopicSpec {
 /// A subscription to a topic.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Subscription {
     /// Name, unique within the topic. Default: the name of the service in `deliver`.
     #[serde(default, skip_serializing_if = "Option::is_none")]

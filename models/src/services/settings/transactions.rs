@@ -16,7 +16,6 @@ const BATCH_MAX: u32 = 100_000;
 /// handles its items one after another. It ends at the first item that fails.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct JobSpec {
     /// Interval between the starts of two runs, at least 1 ms. An instance skips a run while its previous run lasts.
     pub every: SimDuration,
@@ -48,7 +47,6 @@ pub struct JobSpec {
 /// as the database, and it expires by the wall clocks of the database's nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct LeaseSpec {
     /// Time to live of a lease that is not renewed, at least 1 ms.
     pub ttl: SimDuration,

@@ -96,7 +96,6 @@ pub struct Quorum {
 /// Strategy for choosing the nodes that store a key.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub enum Placement {
     /// The first nodes on the ring after the key's position.
     #[default]

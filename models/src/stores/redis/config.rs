@@ -28,7 +28,6 @@ use sim_core::{Describe, Peer, SimDuration};
 /// in src/replication.c; `prepareForShutdown` in src/server.c; src/config.c; redis/sentinel.py of redis-py 4.3.4.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Sentinel {
     /// Number of sentinels. They are the last nodes of the cluster, named `sentinel0`, `sentinel1` and so on. Default: 3.
     #[describe(size)]
@@ -76,7 +75,6 @@ pub struct Sentinel {
 /// Schedule of the syncs of Redis's append-only file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub enum AppendFsync {
     /// Before each reply.
     #[serde(alias = "always")]

@@ -20,11 +20,6 @@ const ROWS_MAX: usize = 9;
 const BINS: usize = 80;
 
 /// Draws the distributions of a comparison's candidates.
-#[must_use]
-pub fn candidates(input: &Comparison) -> String {
-    sheets(input, Paging::Whole).remove(0)
-}
-
 pub(crate) fn sheets(input: &Comparison, paging: Paging) -> Vec<String> {
     let subtitle = format!(
         "each metric in {} under each candidate · line: median · bracket: middle 95% of the runs",
@@ -111,7 +106,7 @@ fn row(canvas: &mut Canvas, chart: &Chart, values: &[f64], bottom: f64) {
 mod tests {
     use checks::metric::descriptor::Better;
 
-    use super::candidates;
+    use super::{Paging, sheets};
     use crate::data::comparison::{ComparedMetric, ComparedPolicy, Comparison};
 
     #[test]
@@ -132,7 +127,7 @@ mod tests {
             replay: String::new(),
             phases: None,
         };
-        let svg = candidates(&input);
+        let svg = sheets(&input, Paging::Whole).remove(0);
         assert!(svg.contains(">first<") && svg.contains("median 4 ms"), "{svg}");
     }
 }

@@ -26,11 +26,6 @@ const NUMBERS: f64 = 310.0;
 const NOT_SIGNIFICANT: Color = MUTED;
 
 /// Draws the effect plot of a comparison.
-#[must_use]
-pub fn effect(input: &Comparison) -> String {
-    sheets(input, Paging::Whole).remove(0)
-}
-
 pub(crate) fn sheets(input: &Comparison, paging: Paging) -> Vec<String> {
     let base = input.labels.get(input.baseline).map_or("", String::as_str);
     let subtitle = format!(
@@ -190,7 +185,7 @@ fn wins(canvas: &mut Canvas, better: Better, policy: &ComparedPolicy, worlds: u6
 mod tests {
     use checks::metric::descriptor::Better;
 
-    use super::{effect, is_gain};
+    use super::{Paging, is_gain, sheets};
     use crate::data::comparison::{ComparedMetric, ComparedPolicy, Comparison, METRICS_MAX};
 
     fn sample() -> Comparison {
@@ -234,19 +229,19 @@ mod tests {
         let mut input = sample();
         let overall = input.metrics[0].clone();
         input.metrics[0].name = "latency_c2_ms_p50".into();
-        assert!(!effect(&input).contains("no metric differs"));
+        assert!(!sheets(&input, Paging::Whole)[0].contains("no metric differs"));
         input.metrics.extend(vec![overall; METRICS_MAX]);
         assert_eq!(input.shown().count(), METRICS_MAX);
     }
 
     #[test]
     fn the_picture_tells_its_numbers() {
-        let svg = effect(&sample());
+        let svg = sheets(&sample(), Paging::Whole).remove(0);
         for part in ["b &amp; c", "← better", "−2.00 ± 0.10", "2 less", "baseline 10"] {
             assert!(svg.contains(part), "{part}");
         }
         let mut empty = sample();
         empty.metrics.clear();
-        assert!(effect(&empty).contains("no metric differs"));
+        assert!(sheets(&empty, Paging::Whole)[0].contains("no metric differs"));
     }
 }

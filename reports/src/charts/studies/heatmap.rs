@@ -22,12 +22,7 @@ const ROWS_HEIGHT_MAX: f64 = 420.0;
 const METRICS_MAX: usize = 6;
 const LEVELS_MAX: usize = 24;
 
-/// Draws a heat map of each metric over the first two parameters. Returns `None` if there are fewer than two.
-#[must_use]
-pub fn heatmap(input: &Sweep) -> Option<String> {
-    sheets(input, Paging::Whole).pop()
-}
-
+/// Draws a heat map of each metric over the first two parameters, if there are two.
 pub(crate) fn sheets(input: &Sweep, paging: Paging) -> Vec<String> {
     let [x, y, ..] = input.parameters.as_slice() else { return Vec::new() };
     let best = if input.best.is_some() { " · outlined: the best point" } else { "" };

@@ -20,12 +20,7 @@ const PANEL: f64 = 190.0;
 const PANEL_MIN: f64 = 120.0;
 const COLORS: [crate::draw::style::Color; 6] = [BLUE, ORANGE, GREEN, PLUM, SKY, VERMILLION];
 
-/// Draws the chart of all measures for a report.
-#[must_use]
-pub fn phases(table: &PhaseTable) -> String {
-    render(table, WIDTH, COLUMNS, Paging::Whole).remove(0)
-}
-
+/// Draws the chart of all measures.
 pub(crate) fn sheets(table: &PhaseTable) -> Vec<String> {
     render(table, WIDTH, COLUMNS, Paging::Slides)
 }
@@ -144,7 +139,7 @@ fn description(table: &PhaseTable) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::{Mean, Measure, PhaseTable, Unit, phases};
+    use super::{Mean, Measure, PhaseTable, Unit, sheets};
 
     #[test]
     fn every_number_is_on_the_page_and_a_gap_is_shown_as_one() {
@@ -166,7 +161,7 @@ mod tests {
             ],
             seeds: 100,
         };
-        let svg = phases(&table);
+        let svg = sheets(&table).remove(0);
         for shown in ["61.3%", "99.987%", "0.00%", "4.25 ms", "1,234 ms", ">–<", "100 seeds"] {
             assert!(svg.contains(shown), "{shown}");
         }

@@ -19,12 +19,7 @@ const ROWS_HEIGHT_MAX: f64 = 440.0;
 const LABELS: f64 = 330.0;
 const NUMBERS: f64 = 210.0;
 
-/// Draws the sensitivity chart. Returns `None` if there are no estimates.
-#[must_use]
-pub fn sensitivity(input: &Sweep) -> Option<String> {
-    sheets(input, Paging::Whole).pop()
-}
-
+/// Draws the sensitivity chart, if there are estimates.
 pub(crate) fn sheets(input: &Sweep, paging: Paging) -> Vec<String> {
     let shown: Vec<&Sensitivity> = input
         .sensitivity

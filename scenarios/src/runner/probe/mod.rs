@@ -29,16 +29,6 @@ pub(crate) struct Requests<'a> {
     groups: Groups,
 }
 
-/// Returns an override that adds a client, modeled on the first client group, that sends one request to `node` at time
-/// `at`.
-///
-/// # Errors
-/// The scenario has no clients, or `node` does not exist.
-pub fn one_request(loaded: &ValidScenario, at: SimDuration, node: &str) -> Result<String, String> {
-    let requests = Requests::of(&loaded.scenario);
-    requests.override_of(&requests.plain_client(at, node)?)
-}
-
 /// Adds several requests, without loading the scenario again after each.
 pub(crate) fn with_requests(loaded: &ValidScenario, lines: &[String]) -> Result<ValidScenario, String> {
     let mut requests = Requests::of(&loaded.scenario);
@@ -193,7 +183,7 @@ fn probe(group: &ClientConfig, step: Scripted, node: u32) -> ClientConfig {
 mod tests {
     use sim_core::{Call, SimDuration, Value};
 
-    use super::{one_request, with_requests};
+    use super::with_requests;
     use crate::format::validated::ValidScenario;
     use crate::runner::{RunOptions, run};
 
@@ -259,8 +249,7 @@ mod tests {
     #[test]
     fn the_request_comes_and_all_others_stay() {
         let before = crate::resolve::load("raft/leader-crash", &[]).expect("a scenario");
-        let line = one_request(&before, SimDuration::secs(2), "n3").expect("a client");
-        let after = crate::resolve::load("raft/leader-crash", &[line]).expect("a valid override");
+        let after = with_requests(&before, &["2s n3".into()]).expect("a client");
         let asked = |loaded| {
             let record = run(loaded, 1, &RunOptions::default()).record;
             let entries = record.history.entries.into_iter().map(|entry| (entry.invoked, entry.operation));
@@ -281,8 +270,7 @@ mod tests {
                 record.history.entries.into_iter().filter(|entry| entry.invoked.0 < SimDuration::secs(1).0);
             early.map(|entry| (entry.invoked, entry.operation)).collect::<Vec<_>>()
         };
-        let line = one_request(&before, SimDuration::secs(1), "n1").expect("a client");
-        let after = crate::resolve::load("quorum/strict", &[line]).expect("a valid override");
+        let after = with_requests(&before, &["1s n1".into()]).expect("a client");
         let before = written(&before);
         assert!(before.iter().any(|(_, operation)| matches!(operation.call, Call::Write(Value::Int(2..)))));
         assert_eq!(before, written(&after));
@@ -292,8 +280,7 @@ mod tests {
     fn a_follower_sends_the_request_to_the_leader() {
         let before = crate::resolve::load("raft/healthy", &[]).expect("a scenario");
         for node in ["n0", "n1", "n2"] {
-            let line = one_request(&before, SimDuration::secs(2), node).expect("a client");
-            let after = crate::resolve::load("raft/healthy", &[line]).expect("a valid override");
+            let after = with_requests(&before, &[format!("2s {node}")]).expect("a client");
             let entries = run(&after, 1, &RunOptions::default()).record.history.entries;
             let asked =
                 entries.iter().find(|entry| entry.invoked.0 == SimDuration::secs(2).0).expect("the request");
@@ -304,6 +291,6 @@ mod tests {
     #[test]
     fn nobody_asks_where_there_are_no_clients() {
         let lonely = crate::resolve::load("swim/mass-restart", &[]).expect("a scenario");
-        assert!(one_request(&lonely, SimDuration::ZERO, "n0").is_err());
+        assert!(with_requests(&lonely, &["0s n0".into()]).is_err());
     }
 }

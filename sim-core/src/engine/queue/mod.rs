@@ -198,8 +198,8 @@ impl Queue {
     }
 
     /// Pops the earliest entry if it is due at or before `until`.
-    #[inline]
-    pub fn pop_until(&mut self, until: Time) -> Option<Entry> {
+    #[cfg(test)]
+    fn pop_until(&mut self, until: Time) -> Option<Entry> {
         loop {
             if let Some(entry) = self.pop_soon(until) {
                 return Some(entry);
@@ -327,12 +327,6 @@ impl Queue {
     #[must_use]
     pub fn len(&self) -> usize {
         self.len
-    }
-
-    /// Returns true if no entry is pending.
-    #[must_use]
-    pub fn is_empty(&self) -> bool {
-        self.len == 0
     }
 }
 

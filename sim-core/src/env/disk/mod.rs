@@ -233,15 +233,6 @@ impl Disk {
         self.push_unsynced(file, FileChange::Write { offset, len });
     }
 
-    /// Appends the `len` bytes of `owed`, generating them immediately.
-    pub(crate) fn append_eager(&mut self, file: FileId, owed: &dyn LazyBytes, len: usize) {
-        let seen = &mut self.file(file).visible;
-        let offset = seen.len() as u64;
-        seen.change(|made| owed.pay(made));
-        assert!(seen.len() as u64 == offset + len as u64, "a file that is owed {len} bytes was given others");
-        self.push_unsynced(file, FileChange::Write { offset, len });
-    }
-
     #[cold]
     fn write_within(&mut self, file: FileId, offset: u64, bytes: &[u8]) {
         self.save_unsynced(file);

@@ -38,7 +38,6 @@ pub struct StateSnapshot {
 
 /// One field of a [`StateSnapshot`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Field {
     pub name: &'static str,
     /// The item's name in a field with several items, else empty.

@@ -38,7 +38,6 @@ const BACKEND_BATCH_INTERVAL: SimDuration = SimDuration::ms(100);
 /// (`Close`), `embed/config.go` and `clientv3/retry.go`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Etcd {
     /// `heartbeat-interval`: length of a tick, in milliseconds. A leader sends heartbeats at each tick. Default: 100.
     pub heartbeat_interval: u32,

@@ -11,7 +11,6 @@ pub(super) type Ctx<'a> = Context<'a, Message, Timer>;
 
 /// A message between members.
 #[derive(Clone, PartialEq, Hash)]
-#[non_exhaustive]
 pub enum Message {
     Raft(RaftMessage),
     /// A write that a follower forwards to its leader (`MsgProp`). It has no reply.
@@ -24,7 +23,6 @@ pub enum Message {
 
 /// The timers of a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub enum Timer {
     Tick,
     /// A member that has started checks whether it may advance its ticks, at most this many more times.

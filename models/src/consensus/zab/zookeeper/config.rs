@@ -38,7 +38,6 @@ use crate::consensus::zab::{Reads, Zab};
 /// election, `Vote.equals` and `QuorumPeer.updateElectionVote`. In kazoo 2.8.0, `ConnectionHandler._connect_loop`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct ZooKeeper {
     /// `tickTime`: length of a tick, in milliseconds. The leader pings twice a tick, and checks its quorum once a tick.
     /// Default: 2000.

@@ -9,7 +9,6 @@ use crate::consensus::zab::{self};
 
 /// A packet on the election port or on a connection between a follower and the leader.
 #[derive(Clone, PartialEq, Hash)]
-#[non_exhaustive]
 pub enum Message {
     /// An election vote.
     Vote(Notification),
@@ -41,7 +40,6 @@ pub struct Notification {
 
 /// Timers of a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub enum Timer {
     /// A looking server's wait for a notification has ended.
     Poll,

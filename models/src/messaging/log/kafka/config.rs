@@ -37,7 +37,6 @@ use crate::messaging::log::groups::config::{Assignor, OffsetReset};
 /// `ReplicaManager.startup`, `ConsumerCoordinator.close`, and the classes that define the settings.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Kafka {
     /// `num.partitions`: number of the topic's partitions. Default: 1.
     #[describe(size)]
@@ -118,7 +117,6 @@ pub struct Kafka {
 /// A group of Kafka consumers. Its members are nodes named after the group: `billing0`, `billing1` and so on.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct KafkaGroup {
     /// `group.id`: name of the group. Default: `consumers`.
     pub group_id: String,

@@ -32,7 +32,6 @@ use crate::messaging::redelivery::Redelivery;
 /// the Java client 5.16.0 (`AMQConnection`, `AutorecoveringConnection`) and pika 1.2.0 (`HeartbeatChecker`).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct RabbitMq {
     /// Number of brokers. Default: 3.
     #[describe(size)]
@@ -108,7 +107,6 @@ pub struct RabbitMq {
 
 /// Type of a RabbitMQ queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
-#[non_exhaustive]
 pub enum QueueType {
     /// The queue lives on `n0`, and on mirrors if `ha_mode` is `All`.
     #[serde(alias = "classic")]
@@ -120,7 +118,6 @@ pub enum QueueType {
 
 /// Brokers that mirror a classic queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
-#[non_exhaustive]
 pub enum HaMode {
     /// No policy sets `ha-mode`, so the queue has no mirrors.
     Off,
@@ -131,7 +128,6 @@ pub enum HaMode {
 
 /// Synchronisation of a new mirror.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
-#[non_exhaustive]
 pub enum HaSyncMode {
     /// The mirror starts empty, and is synchronised once all older messages are consumed.
     #[serde(alias = "manual")]
@@ -143,7 +139,6 @@ pub enum HaSyncMode {
 
 /// A client library of RabbitMQ. The libraries differ in how they treat a broker that is silent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
-#[non_exhaustive]
 pub enum ClientLibrary {
     /// The Java client: closes a connection after 2.25 times `heartbeat`, and waits 5 s for a handshake.
     Java,

@@ -36,11 +36,6 @@ impl Bill {
         Bill { tariff: PriceSchedule::new(&price.by_day), price, requests: Arc::default() }
     }
 
-    /// Returns a bill that shares this one's request count.
-    pub(crate) fn share(&self) -> Bill {
-        Bill { requests: Arc::clone(&self.requests), ..self.clone() }
-    }
-
     /// Charges one request at the time-of-day factor for `now`.
     pub fn request(&self, now: Time) {
         self.requests.fetch_add((self.tariff.at(now) * 1e6 + 0.5) as u64, Ordering::Relaxed);

@@ -137,11 +137,6 @@ impl Endpoints {
         Endpoints { controller: None, initial: instances, tariff, state, monitor: Mutex::default() }
     }
 
-    /// Returns endpoints that share the state of these machines, but not the node monitor.
-    pub(crate) fn share(&self) -> Endpoints {
-        Endpoints { state: Arc::clone(&self.state), ..self.clone() }
-    }
-
     fn state(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -124,11 +124,6 @@ impl Fleet {
         Fleet { scaler: None, config: config.clone(), workers, initial: first, tariff, state }
     }
 
-    /// Returns a fleet that shares this one's state.
-    pub(crate) fn share(&self) -> Fleet {
-        Fleet { state: Arc::clone(&self.state), ..self.clone() }
-    }
-
     fn state(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }

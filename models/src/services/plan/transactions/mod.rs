@@ -24,7 +24,6 @@ use outbox::Outbox;
 
 /// An instruction that `server::transactions` executes. Numbers are indexes into the lists of [`Transactions`].
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub enum TransactionOp {
     /// Applies an effect.
     Apply { effect: Subject, is_idempotent: bool },

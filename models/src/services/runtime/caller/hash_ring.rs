@@ -34,6 +34,7 @@ impl Ring {
 
     /// Returns the share of the ring that each instance owns.
     #[must_use]
+    #[cfg(test)]
     pub fn shares(&self, instances: u32) -> Vec<f64> {
         let mut shares = vec![0.0; instances as usize];
         for (i, (position, instance)) in self.points.iter().enumerate() {

@@ -96,14 +96,6 @@ const EPSILON: f64 = 1e-9;
 
 /// Returns the desired number of instances, before any limit is applied. Returns `None` if there are too few metrics to
 /// decide.
-#[must_use]
-pub fn desired_replicas(config: &Autoscale, current: u32, metrics: &[InstanceMetric]) -> Option<u32> {
-    let mut all = Metrics::default();
-    metrics.iter().for_each(|metric| all.push_plain(*metric));
-    recommend(config, current, &all)
-}
-
-/// Like [`desired_replicas`], for any kind of instance.
 pub(in crate::services) fn recommend(config: &Autoscale, current: u32, metrics: &Metrics) -> Option<u32> {
     match &config.rule {
         ScaleRule::Target(levels) => {
@@ -191,7 +183,7 @@ fn step_scale(up: &[(Level, u32)], down: &[(Level, u32)], current: u32, metrics:
 
 #[cfg(test)]
 mod tests {
-    use super::{InstanceMetric, Load, desired_replicas};
+    use super::{InstanceMetric, Load, Metrics, recommend};
     use crate::services::settings::platform::autoscaling::Autoscale;
 
     /// Checks the desired replica count. `metrics` has one entry per instance: a number, `m` for missing metrics, or
@@ -209,7 +201,9 @@ mod tests {
             }
         };
         let metrics: Vec<InstanceMetric> = metrics.split_whitespace().map(one).collect();
-        assert_eq!(desired_replicas(&config, current, &metrics), expected, "{rule}: {metrics:?}");
+        let mut all = Metrics::default();
+        metrics.iter().for_each(|metric| all.push_plain(*metric));
+        assert_eq!(recommend(&config, current, &all), expected, "{rule}: {metrics:?}");
     }
 
     const HALF: &str = "Target([Cpu(\"50%\")])";

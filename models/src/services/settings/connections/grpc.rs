@@ -11,7 +11,6 @@ use crate::services::settings::proxies::{Invalid, at_least_one};
 /// pings, and the idle timeout.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Grpc {
     /// Load balancing policy. Default: `pick_first`.
     pub lb_policy_name: GrpcPolicy,
@@ -44,7 +43,6 @@ pub struct Grpc {
 
 /// Load balancing policy of a gRPC channel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
-#[non_exhaustive]
 pub enum GrpcPolicy {
     /// One connection for all calls. The call's `balancer` chooses its instance, as for `Http2`.
     #[serde(rename = "pick_first")]

@@ -11,7 +11,6 @@ use crate::services::settings::proxies::Invalid;
 /// and the 30 s between the checks for idle connections.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct HikariCP {
     /// Maximum number of connections. Default: 10.
     #[serde(rename = "maximumPoolSize")]

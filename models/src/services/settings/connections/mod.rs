@@ -22,7 +22,6 @@ const POOL_SIZE_MAX: u32 = 10_000;
 /// lost.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub enum Connections {
     /// A pool of connections that each carry one call at a time, as with HTTP/1.1 or a database.
     Pool(ConnectionPool),
@@ -38,7 +37,6 @@ pub enum Connections {
 /// one fails a call that waits, and all of them if no connection is open.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct ConnectionPool {
     /// Maximum number of connections, from 1 to 10,000. Default: 10.
     #[describe(size)]
@@ -74,7 +72,6 @@ pub struct ConnectionPool {
 /// random, like a Service of Kubernetes. Calls fail at once while the caller waits to reconnect.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Http2 {
     /// Maximum number of calls in progress; further ones wait. Default: unlimited.
     pub max_concurrent_streams: Option<u32>,
@@ -101,7 +98,6 @@ pub struct Http2 {
 /// Exponential backoff between attempts to open a connection. It begins when every instance has failed once.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Reconnect {
     /// Wait after the first failure, at least 1 ms. Default: 10 ms.
     pub initial: SimDuration,

@@ -11,7 +11,6 @@ use super::utilization::Utilization;
 /// Stopped instances accept no calls, and service discovery lists only ready instances.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Autoscale {
     /// Minimum number of instances (`minReplicas`). 0 requires the rule `OnDemand` or `ScaleBy`, or a level `Lag`. Default: 1.
     #[serde(default = "one")]
@@ -56,7 +55,6 @@ pub struct Autoscale {
 /// Rule that determines the number of instances.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub enum ScaleRule {
     /// Target tracking, as in Kubernetes' HorizontalPodAutoscaler: the desired count is ready instances × mean load /
     /// target, rounded up. With several targets, the highest count wins.
@@ -86,7 +84,6 @@ pub enum ScaleRule {
 /// A load level for one instance. Decisions compare it with the mean over all instances.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub enum Level {
     /// CPU use as a share of `requests.cpu`, or else of the CPU limit, or else of the cores. It may exceed 100%. A request
     /// that waits for a downstream reply uses no CPU.

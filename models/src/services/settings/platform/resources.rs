@@ -9,7 +9,6 @@ pub(in crate::services) const HEARTBEAT_INTERVAL: SimDuration = SimDuration::sec
 /// Resources that Kubernetes reserves for each pod (`resources.requests`).
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Requests {
     /// Cores, such as 0.5 or `500m`. The autoscaler's `Cpu` is a share of this, and `core_hour` is its price. A pod
     /// may use more. Default: `limits.cpu`, or else all `cores`.
@@ -30,7 +29,6 @@ fn without_some<S: Serializer>(cores: &Option<f64>, serializer: S) -> Result<S::
 /// Resources that a pod cannot exceed (`resources.limits`).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Limits {
     /// Cores, such as 0.5 or `500m`. A pod that has used its quota for a period of 100 ms waits for the next period
     /// (the mark `throttled`). Default: none.
@@ -45,7 +43,6 @@ pub struct Limits {
 /// Memory that a process uses: the sum of these parts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Memory {
     /// Memory of an idle process. Default: 0.
     pub base: Bytes,
@@ -59,7 +56,6 @@ pub struct Memory {
 /// declines linearly. The instances at the start of the run are warm.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct WarmUp {
     /// Time from accepting connections until the process runs at full speed.
     pub duration: SimDuration,
@@ -70,7 +66,6 @@ pub struct WarmUp {
 /// The machines of a service (the nodes of Kubernetes), each of which runs one pod.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Machines {
     /// Number of machines beyond `instances` or `autoscale.max`, for rollouts and replacements. A pod without a free
     /// machine stays pending. Default: one for each instance.

@@ -14,7 +14,6 @@ use crate::services::settings::steps::Step;
 /// old and new instances can run side by side.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Rollout {
     /// Time at which the first rollout begins.
     pub from: SimDuration,
@@ -86,7 +85,6 @@ impl Default for Strategy {
 /// Differences between a new version and the old one.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Version {
     /// Probability that a rollout deploys this version. Otherwise it deploys a version that behaves like the old one.
     /// Default: 100%.

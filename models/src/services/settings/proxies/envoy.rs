@@ -35,7 +35,6 @@ const SELECTIONS_MAX: u32 = 1_000;
 /// (`onPoolReady`), `load_balancer_impl.cc` (`chooseHost`) and `backoff_strategy.cc`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Envoy {
     /// Name of the service, database or proxy whose instances are the cluster's hosts. Required.
     pub upstream: String,
@@ -97,7 +96,6 @@ pub struct Envoy {
 
 /// A value of Envoy's `lb_policy`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
-#[non_exhaustive]
 pub enum LbPolicy {
     /// Each host in turn.
     #[serde(rename = "ROUND_ROBIN")]
@@ -116,7 +114,6 @@ pub enum LbPolicy {
 /// Envoy's limit on concurrent retries, relative to the load.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct EnvoyRetryBudget {
     /// `budget_percent`: the limit as a share of the active and pending requests. Default: 20%.
     #[describe(percent)]
@@ -128,7 +125,6 @@ pub struct EnvoyRetryBudget {
 /// An active health check of Envoy, which has no defaults for its times and thresholds.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct EnvoyHealthCheck {
     /// `interval`: time from the end of a check until the next.
     pub interval: SimDuration,

@@ -28,7 +28,6 @@ const RETRY_CONDITIONS: &str = "none, conn-failure, empty-response, junk-respons
 /// `__health_adjust`), `queue.c`, `lb_fwrr.c` and `lb_fwlc.c`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Haproxy {
     /// Name of the service, database or proxy whose instances are the backend's servers. Required.
     pub upstream: String,
@@ -104,7 +103,6 @@ pub struct Haproxy {
 
 /// An algorithm of HAProxy's `balance`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
-#[non_exhaustive]
 pub enum Balance {
     /// Each server in turn.
     #[serde(rename = "roundrobin")]
@@ -122,7 +120,6 @@ pub enum Balance {
 
 /// A strategy of HAProxy's `http-reuse`. Each request counts as the first on its caller's connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
-#[non_exhaustive]
 pub enum HttpReuse {
     /// No request.
     #[serde(rename = "never")]
@@ -137,7 +134,6 @@ pub enum HttpReuse {
 
 /// A mode of HAProxy's `observe`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
-#[non_exhaustive]
 pub enum Observe {
     /// Failed connections.
     #[serde(rename = "layer4")]
@@ -149,7 +145,6 @@ pub enum Observe {
 
 /// An action of HAProxy's `on-error`. Each also starts the next check within `fastinter`, if that is set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
-#[non_exhaustive]
 pub enum OnError {
     /// Nothing else.
     #[serde(rename = "fastinter")]
@@ -167,7 +162,6 @@ pub enum OnError {
 
 /// An action of HAProxy's `on-marked-down`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
-#[non_exhaustive]
 pub enum OnMarkedDown {
     /// `shutdown-sessions`: the requests that wait for the server's reply end as if it had closed their connections.
     #[serde(rename = "shutdown_sessions", alias = "shutdown-sessions")]

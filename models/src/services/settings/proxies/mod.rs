@@ -25,7 +25,6 @@ use pgbouncer::PgBouncer;
 /// 502 reaches the caller as an error, like a 500.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub enum Proxy {
     /// nginx 1.22.
     Nginx(Nginx),

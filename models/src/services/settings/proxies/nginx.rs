@@ -22,7 +22,6 @@ use super::{Invalid, Placement, Product, at_least_1_ms, at_least_one, check_back
 /// `ngx_http_upstream_round_robin.c` and `ngx_http_upstream_least_conn_module.c`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Nginx {
     /// `upstream`: name of the service, database or proxy whose instances are the servers. Required.
     pub upstream: String,
@@ -70,7 +69,6 @@ pub struct Nginx {
 
 /// A condition of nginx's `proxy_next_upstream`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
-#[non_exhaustive]
 pub enum NextUpstream {
     /// The connection was refused or reset.
     #[serde(rename = "error")]

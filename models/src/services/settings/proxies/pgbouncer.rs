@@ -11,7 +11,6 @@ use crate::services::settings::connections::{check_open_time, check_pool_size};
 /// third of a second between its checks of timeouts.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct PgBouncer {
     /// Name of the database. Required.
     pub upstream: String,
@@ -58,7 +57,6 @@ pub struct PgBouncer {
 
 /// The moment at which a client of PgBouncer gives its server connection back.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
-#[non_exhaustive]
 pub enum PoolMode {
     /// When it disconnects.
     #[serde(rename = "session")]

@@ -31,7 +31,6 @@ use sim_core::{Bytes, Describe, SimDuration};
 /// `__main__.py` (`schedule_next_run`); PostgreSQL's `xlogrecovery.c` (`WaitForWALToBecomeAvailable`).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Patroni {
     /// `ttl`: time to live of the leader key and of the member keys, in seconds. Default: 30.
     pub ttl: u32,

@@ -14,7 +14,6 @@ pub(super) type CallId = (u32, u32);
 
 /// Messages of a Patroni cluster.
 #[derive(Clone, PartialEq, Hash)]
-#[non_exhaustive]
 pub enum Message {
     /// Log entries and their confirmations, on a replication connection.
     Wal(base::Message),
@@ -44,7 +43,6 @@ pub enum Message {
 
 /// A request to the DCS.
 #[derive(Clone, Debug, PartialEq, Hash)]
-#[non_exhaustive]
 pub enum DcsRequest {
     Read,
     /// Creates the leader key, or refreshes it and stores the sender's log position.
@@ -77,7 +75,6 @@ pub struct MemberState {
 
 /// Timers of a Patroni cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub enum Timer {
     /// A timer of the database.
     Database(base::Timer),

@@ -1,0 +1,4 @@
+//! Tests of the notations of files.
+
+mod notations;
+mod spellings;
