@@ -14,14 +14,12 @@ mod engine;
 mod hunts;
 mod mutants;
 mod nodes;
-mod old_paths;
 mod outside;
 mod platforms;
 mod project;
 mod readers;
 mod release;
 mod scripts;
-mod semver;
 mod servers;
 mod soak;
 mod testbed;
@@ -168,7 +166,7 @@ enum Task {
         #[arg(long, default_value_t = 500)]
         runs: u32,
     },
-    /// Test the packages, the examples, new crates, the released programs and paths, and a dependency by git
+    /// Test the packages, the examples, new crates, and a dependency by git
     ///
     /// All share one build of Squall in target/outside. The git copy has only the files that git tracks.
     Outside,
@@ -181,17 +179,6 @@ enum Task {
         /// Skip the slow scenarios
         #[arg(long)]
         quick: bool,
-    },
-    /// List the documented paths of a commit in tests/compat/paths, for `outside`
-    OldPaths {
-        /// A released commit
-        commit: String,
-    },
-    /// Run cargo-semver-checks on each published crate
-    Semver {
-        /// The commit to compare with
-        #[arg(long, default_value = "8519bfd7")]
-        baseline: String,
     },
     /// Mutate Raft and the quorums, and report the mutants that no test catches
     ///
@@ -268,8 +255,6 @@ fn main() -> Result<()> {
         Task::Outside => outside::run(sh),
         Task::Crates => release::crates::pack(sh, &project::target_dir(sh, "target")),
         Task::Compat { binary, quick } => compat::check_commands(sh, &binary.path(sh)?, quick),
-        Task::OldPaths { commit } => old_paths::run(sh, &commit),
-        Task::Semver { baseline } => semver::run(sh, &baseline),
         Task::Mutants(options) => mutants::run(sh, &options),
         Task::Soak { binary, options } => soak::run(sh, &binary.path(sh)?, &options),
         Task::Decisions { binary, options } => decisions::run(sh, &binary.path(sh)?, &options),

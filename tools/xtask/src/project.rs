@@ -137,7 +137,6 @@ pub fn pip_install<'a>(sh: &'a Shell, programs: &Path) -> Cmd<'a> {
 /// A target that Cargo has built.
 pub struct Artifact {
     pub name: String,
-    pub source: PathBuf,
     /// Its first output, such as an rlib.
     pub file: PathBuf,
     /// The executable of a binary or a test.
@@ -151,7 +150,6 @@ pub fn artifacts(cargo: Cmd) -> Result<Vec<Artifact>> {
         let message: Value = serde_json::from_str(line).ok()?;
         Some(Artifact {
             name: message["target"]["name"].as_str()?.into(),
-            source: message["target"]["src_path"].as_str()?.into(),
             file: message["filenames"][0].as_str()?.into(),
             program: message["executable"].as_str().map(PathBuf::from),
         })
@@ -165,11 +163,11 @@ pub struct Library {
     /// The name under which other crates import it by default.
     pub name: String,
     pub folder: PathBuf,
-    pub source: PathBuf,
+    /// The root file of each target in its package.
+    pub sources: Vec<PathBuf>,
     pub is_published: bool,
-    pub is_macro: bool,
-    /// The package of each dependency, and its new name if it has one.
-    pub dependencies: Vec<(String, Option<String>)>,
+    /// The package of each dependency.
+    pub dependencies: Vec<String>,
 }
 
 /// The libraries of the workspace in `folder`, without its tooling.
@@ -179,18 +177,18 @@ pub fn libraries(sh: &Shell, folder: &Path) -> Result<Vec<Library>> {
     let metadata: Value = serde_json::from_str(&metadata.read()?)?;
     let library = |package: &Value| {
         let is_library = |target: &&Value| matches!(target["kind"][0].as_str(), Some("lib" | "proc-macro"));
-        let target = package["targets"].as_array()?.iter().find(is_library)?;
-        let dependencies = package["dependencies"].as_array()?.iter().filter_map(|dependency| {
-            Some((dependency["name"].as_str()?.into(), dependency["rename"].as_str().map(String::from)))
-        });
+        let targets = package["targets"].as_array()?;
+        let target = targets.iter().find(is_library)?;
+        let sources = targets.iter().filter_map(|target| target["src_path"].as_str());
+        let dependencies =
+            package["dependencies"].as_array()?.iter().filter_map(|other| other["name"].as_str());
         Some(Library {
             package: package["name"].as_str()?.into(),
             name: target["name"].as_str()?.into(),
             folder: Path::new(package["manifest_path"].as_str()?).parent()?.into(),
-            source: target["src_path"].as_str()?.into(),
+            sources: sources.map(PathBuf::from).collect(),
             is_published: package["publish"].is_null(),
-            is_macro: target["kind"][0] == "proc-macro",
-            dependencies: dependencies.collect(),
+            dependencies: dependencies.map(String::from).collect(),
         })
     };
     Ok(metadata["packages"]
@@ -202,10 +200,4 @@ pub fn libraries(sh: &Shell, folder: &Path) -> Result<Vec<Library>> {
         })
         .filter_map(library)
         .collect())
-}
-
-/// Writes the files of a commit into `folder`.
-pub fn export_commit(sh: &Shell, commit: &str, folder: &Path) -> Result<()> {
-    cmd!(sh, "git archive --output {folder}/commit.tar {commit}").run()?;
-    Ok(cmd!(sh, "tar -xf {folder}/commit.tar -C {folder}").run()?)
 }

@@ -20,7 +20,7 @@ pub const GATE: [(Step, f64); 13] = [
     (Step::Test, 0.9),
     (Step::Clippy, 0.32),
     (Step::Scripts, 0.05),
-    (Step::Api, 0.02),
+    (Step::Examples, 0.02),
     (Step::Long, 0.65),
     (Step::Speed, 0.22),
     (Step::Commands, 0.11),

@@ -2,6 +2,7 @@
 
 mod benchmarks;
 mod budget;
+mod examples;
 mod features;
 pub mod gate;
 mod lanes;

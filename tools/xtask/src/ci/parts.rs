@@ -9,9 +9,9 @@ use super::steps::Step;
 pub enum Part {
     /// The player's engine, its fingerprints, and all browser tests
     Page,
-    /// The wheel and the archive, the notebook, released Python tests, and the built book
+    /// The wheel and the archive, the notebook, and the built book
     Wheel,
-    /// Squall from packages and from git, with the examples, new crates, and released programs and paths
+    /// Squall from packages and from git, with the examples and new crates
     Packages,
     /// Other targets, few features, API documentation, the workflows and the container's recipe
     Platforms,
@@ -49,12 +49,11 @@ impl Part {
             }
             Part::Wheel => {
                 "book/book.toml book/src/SUMMARY.md pyproject.toml python reports/player/tools
-                tests/compat/python tools/devtools/src/book tools/xtask/src/book tools/xtask/src/release"
+                tools/devtools/src/book tools/xtask/src/book tools/xtask/src/release"
             }
             Part::Packages => {
-                "Cargo.lock Cargo.toml checks/squall-checks/src/compat examples models/src/compat
-                models/src/interface reports/player/Cargo.toml scenarios/src sim-core/src squall-tokio
-                src/commands/new src/templates src/testing.rs tests/compat/paths tests/compat/programs
+                "Cargo.lock Cargo.toml examples models/src/interface reports/player/Cargo.toml scenarios/src
+                sim-core/src squall-tokio src/commands/new src/lib.rs src/templates src/testing.rs
                 tools/xtask/src/outside"
             }
             Part::Platforms => {

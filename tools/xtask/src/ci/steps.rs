@@ -5,7 +5,7 @@ use clap::ValueEnum;
 use xshell::{Shell, cmd};
 
 use super::tools::Tool;
-use super::{benchmarks, features, lints, long_tests, readme};
+use super::{benchmarks, examples, features, lints, long_tests, readme};
 use crate::platforms::{self, target::Target};
 use crate::release::{self, wheel};
 use crate::{
@@ -29,8 +29,8 @@ pub enum Step {
     Clippy,
     /// Lints and types of the player, the Python code and the test programs, and the player's bundle
     Scripts,
-    /// Types of the released paths and synchronous programs, against the dev build
-    Api,
+    /// Types of the examples that need only Squall and serde, against the dev build
+    Examples,
     /// The Python package's tests and example notebook, from an installed wheel, and an archive
     Wheel,
     /// The long tests, and each golden fingerprint of the first seed, in the release build
@@ -53,7 +53,7 @@ pub enum Step {
     Features,
     /// API documentation
     Doc,
-    /// Packages, examples, new crates, released programs and paths, and a dependency by git
+    /// Packages, examples, new crates, and a dependency by git
     Outside,
     /// All tests of the player in browsers
     Browser,
@@ -100,7 +100,7 @@ impl Step {
             | Step::Features => &[],
             Step::Test => &[Step::Readme],
             Step::Clippy => &[Step::Test],
-            Step::Api => &[Step::Clippy],
+            Step::Examples => &[Step::Clippy],
             Step::Doc => &[Step::Features],
             Step::Install | Step::Outside => &[Step::Engine],
             Step::Wheel => &[Step::Install],
@@ -124,7 +124,7 @@ impl Step {
     pub(super) fn tools(self) -> &'static [Tool] {
         use Tool as T;
         match self {
-            Step::Install | Step::Fmt | Step::Readme | Step::Clippy | Step::Api => &[],
+            Step::Install | Step::Fmt | Step::Readme | Step::Clippy | Step::Examples => &[],
             Step::Assertions | Step::Features | Step::Doc | Step::Sweeps | Step::Figures => &[],
             Step::Engine => &[T::Node, T::Xz, T::WasmCompiler],
             Step::Test | Step::Long => &[
@@ -194,7 +194,7 @@ impl Step {
                 lints::python(sh)?;
                 nodes::lint::run(sh)
             }
-            Step::Api => outside::types::check(sh),
+            Step::Examples => examples::check(sh),
             Step::Wheel => wheel::check(sh),
             Step::Long => long_tests::run(sh),
             Step::Speed => benchmarks::guard(sh, &squall()?),

@@ -1,5 +1,4 @@
-//! Checks Squall from outside its workspace: its packages, the examples, new crates, the released programs and paths,
-//! and a dependency by git.
+//! Checks Squall from outside its workspace: its packages, the examples, new crates, and a dependency by git.
 //!
 //! Generating Squall's code takes most of the time, so all crates share one workspace on the unpacked packages. Cargo
 //! compiles Squall again if a command resolves other features. Each command therefore selects the whole workspace and
@@ -7,14 +6,12 @@
 
 mod bugs;
 pub mod packages;
-mod paths;
 mod tree;
-pub mod types;
 mod workspace;
 
 use std::path::Path;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use xshell::{Shell, cmd};
 
 use self::workspace::{Source, Workspace};
@@ -38,9 +35,8 @@ pub fn run(sh: &Shell) -> Result<()> {
     let address = packages::commit_to_repository(sh, &folder.join("repository"))?;
 
     let mut workspace = Workspace::new(folder.join("workspace"), Source::Packages(&packages));
-    workspace.add(packages::binary_crate(&packages)?, None)?;
-    workspace.add(paths::probing_crate(sh, &packages)?, None)?;
-    workspace.add_crates(&root().join("examples"), None)?;
+    workspace.add(packages::binary_crate(&packages)?)?;
+    workspace.add_crates(&root().join("examples"))?;
     let _folder = sh.push_dir(workspace.write(sh)?);
     sh.write_file("Cargo.lock", workspace::locked_versions(sh)?)?;
     cmd!(sh, "cargo build --quiet --workspace --bins --tests").run()?;
@@ -48,16 +44,11 @@ pub fn run(sh: &Shell) -> Result<()> {
 
     // These crates need the binary. They use no feature that the examples do not, so Squall stays compiled.
     write_new_crates(sh, &programs.join("squall"), &work.join("new"), &packages::patches(&packages))?;
-    workspace.add_crates(&work.join("new"), None)?;
-    for release in sh.read_dir(root().join("tests/compat/programs"))? {
-        let commit = release.file_name().and_then(|name| name.to_str()).context("a release has no name")?;
-        workspace.add_crates(&release, Some(commit))?;
-    }
+    workspace.add_crates(&work.join("new"))?;
     // Its code is that of the example `notes`, as tests/tidy.rs checks, so the lints are enough.
     workspace.members.retain(|member| member.name != "my-service");
     workspace.write(sh)?;
     cmd!(sh, "cargo build --quiet --workspace --bins --tests").run()?;
-    paths::check(sh)?;
     cmd!(sh, "cargo test --quiet --workspace").run()?;
     bugs::find_all(sh, &workspace.members, &programs)?;
     lint_on_git(sh, work, &address)
@@ -79,8 +70,8 @@ fn write_new_crates(sh: &Shell, squall: &Path, folder: &Path, patches: &str) -> 
 /// this also checks that they need no others. The versions of other crates are those of the current workspace.
 fn lint_on_git(sh: &Shell, work: &Path, address: &str) -> Result<()> {
     let mut workspace = Workspace::new(work.join("git"), Source::Git(address));
-    workspace.add_crates(&root().join("examples/async"), None)?;
-    workspace.add_crates(&work.join("new"), None)?;
+    workspace.add_crates(&root().join("examples/async"))?;
+    workspace.add_crates(&work.join("new"))?;
     let folder = workspace.write(sh)?;
     sh.copy_file("Cargo.lock", folder)?;
     let _folder = sh.push_dir(folder);

@@ -9,7 +9,7 @@ use xshell::Shell;
 use super::packages::{self, Packages};
 use super::tree::{self, Tree};
 use crate::project::{self, root};
-use crate::release::crates::{published_name, with_published_profiles};
+use crate::release::crates::with_published_profiles;
 
 /// The dependencies that async examples inherit.
 const INHERITED: &str = "[workspace.dependencies]
@@ -27,13 +27,9 @@ pub enum Source<'a> {
 }
 
 pub struct Member {
-    /// The name of the crate that this one copies.
-    pub original: String,
-    /// The name of its package and its main binary. A released crate has its commit as a suffix.
+    /// The name of its package and its main binary.
     pub name: String,
     pub folder: PathBuf,
-    /// Its files, before the suffix is added.
-    files: Tree,
 }
 
 pub struct Workspace<'a> {
@@ -47,35 +43,28 @@ impl<'a> Workspace<'a> {
         Workspace { members: Vec::new(), folder, source }
     }
 
-    /// Adds every crate below `folder`. `release` is their commit, unless they are today's.
-    pub fn add_crates(&mut self, folder: &Path, release: Option<&str>) -> Result<()> {
+    /// Adds every crate below `folder`.
+    pub fn add_crates(&mut self, folder: &Path) -> Result<()> {
         let all = tree::read(folder)?;
         for (manifest, text) in all.iter().filter(|(path, _)| path.ends_with("Cargo.toml")) {
             let (true, Some(inner)) = (str::from_utf8(text)?.contains("[package]"), manifest.parent()) else {
                 continue;
             };
-            self.add(tree::read(&folder.join(inner))?, release)?;
+            self.add(tree::read(&folder.join(inner))?)?;
         }
         Ok(())
     }
 
-    /// Adds a crate, unless a member has the same code and dependencies.
-    pub fn add(&mut self, mut files: Tree, release: Option<&str>) -> Result<()> {
+    pub fn add(&mut self, mut files: Tree) -> Result<()> {
         let manifest = str::from_utf8(&files[Path::new("Cargo.toml")])?;
         // A new crate ends with its own workspace and profile.
         let manifest = self.redirect(manifest.split("\n[workspace]").next().unwrap_or_default());
-        let original = manifest.lines().find_map(|line| line.strip_prefix("name = "));
-        let original = original.context("a crate has no name")?.trim_matches('"').to_string();
+        let name = manifest.lines().find_map(|line| line.strip_prefix("name = "));
+        let name = name.context("a crate has no name")?.trim_matches('"').to_string();
         files.insert("Cargo.toml".into(), manifest.into());
-        files.retain(|path, _| path != "README.md" && path != ".gitignore");
-        let name = release.map_or(original.clone(), |commit| format!("{original}-{commit}"));
-        if let Some(twin) = self.members.iter().find(|member| member.files == files) {
-            println!("{name} is identical to {}", twin.name);
-            return Ok(());
-        }
-        let member = Member { folder: self.folder.join(&name), original, name, files };
-        tree::write(&member.folder, &member.renamed_files())?;
-        self.members.push(member);
+        let folder = self.folder.join(&name);
+        tree::write(&folder, &files)?;
+        self.members.push(Member { name, folder });
         Ok(())
     }
 
@@ -88,7 +77,7 @@ impl<'a> Workspace<'a> {
         if let Source::Packages(packages) = self.source {
             manifest = with_published_profiles(&manifest) + &packages::patches(packages);
         }
-        for member in self.members.iter().filter(|member| UNOPTIMISED.contains(&&*member.original)) {
+        for member in self.members.iter().filter(|member| UNOPTIMISED.contains(&&*member.name)) {
             manifest += &format!("[profile.dev.package.{}]\nopt-level = 0\n", member.name);
         }
         sh.write_file(self.folder.join("Cargo.toml"), manifest)?;
@@ -104,35 +93,12 @@ impl<'a> Workspace<'a> {
                 rest.starts_with("path = ") || name == "squall-tokio" && rest.starts_with("version = ");
             let others = rest.splitn(3, '"').nth(2).filter(|_| is_squall)?;
             let source = match self.source {
-                Source::Packages(packages) if published_name(name) != name => {
-                    format!("path = {:?}, package = {:?}", packages.get(name)?, published_name(name))
-                }
                 Source::Packages(packages) => format!("path = {:?}", packages.get(name)?),
                 Source::Git(address) => format!("git = {address:?}"),
             };
             Some(format!("{name} = {{ {source}{others}"))
         };
         manifest.lines().map(|line| redirected(line).unwrap_or(line.into()) + "\n").collect()
-    }
-}
-
-impl Member {
-    /// The packages and binaries of a workspace need distinct names. The library keeps the name that its code uses.
-    fn renamed_files(&self) -> Tree {
-        let Member { original, name, .. } = self;
-        let rename = |(path, bytes): (&PathBuf, &Vec<u8>)| {
-            let Ok(text) = str::from_utf8(bytes) else { return (path.clone(), bytes.clone()) };
-            let mut text =
-                text.replace(&format!("CARGO_BIN_EXE_{original}\""), &format!("CARGO_BIN_EXE_{name}\""));
-            if path == "Cargo.toml" && name != original {
-                text = text.replacen(&format!("name = {original:?}"), &format!("name = {name:?}"), 1);
-                if self.files.contains_key(Path::new("src/lib.rs")) {
-                    text += &format!("\n[lib]\nname = {:?}\n", original.replace('-', "_"));
-                }
-            }
-            (path.clone(), text.into())
-        };
-        self.files.iter().map(rename).collect()
     }
 }
 

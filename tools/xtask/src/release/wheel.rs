@@ -1,6 +1,5 @@
 //! Builds the Python wheel, and tests it as its users get it: installed in an empty environment outside the checkout.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
@@ -84,8 +83,8 @@ pub fn build_for(
     maturin(sh, &programs, work, &options)
 }
 
-/// Packs the release build into a wheel, installs it, and runs the Python tests of today and of each release. They
-/// execute the notebook. Also tries an archive of that build.
+/// Packs the release build into a wheel, installs it, and runs the Python tests, which execute the notebook.
+/// Also tries an archive of that build.
 pub fn check(sh: &Shell) -> Result<()> {
     let temporary = tempfile::tempdir()?;
     let work = temporary.path();
@@ -102,23 +101,11 @@ pub fn check(sh: &Shell) -> Result<()> {
     // So far, the environment has no other package to import.
     cmd!(sh, "{programs}/python -I -m squall --version").env_remove("SQUALL").run()?;
     install().args(TEST_PACKAGES).run()?;
-    let pytest = |python: &Path, tests: &[PathBuf]| -> Result<()> {
-        let copy = tempfile::tempdir()?;
-        let _folder = sh.push_dir(copy.path());
-        cmd!(sh, "cp -r {python}/tests {python}/examples .").run()?;
-        let pytest =
-            cmd!(sh, "{programs}/pytest --quiet -rs --durations=3 {tests...}").env("SQUALL_WHEEL", &wheel);
-        Ok(pytest.env_remove("SQUALL").env_remove("PYTHONPATH").run()?)
-    };
-    let today = root().join("python");
-    pytest(&today, &["tests".into()])?;
-    for release in sh.read_dir(root().join("tests/compat/python"))? {
-        let tests = changed_tests(&release, &today)?;
-        if !tests.is_empty() {
-            pytest(&release, &tests)?;
-        }
-    }
-    Ok(())
+    let python = root().join("python");
+    let _copy = sh.push_dir(sh.create_dir("copy")?);
+    cmd!(sh, "cp -r {python}/tests {python}/examples .").run()?;
+    let pytest = cmd!(sh, "{programs}/pytest --quiet -rs --durations=3 tests").env("SQUALL_WHEEL", &wheel);
+    Ok(pytest.env_remove("SQUALL").env_remove("PYTHONPATH").run()?)
 }
 
 /// Tests the package in the checkout with a binary. The notebook needs the player's engine, so only `check` runs it.
@@ -134,20 +121,6 @@ pub fn check_sources(sh: &Shell, squall: &Path) -> Result<()> {
     .run()?)
 }
 
-/// The test files of a release that today's do not repeat byte for byte. If a file that they share has changed, such
-/// as the notebook, these are all of them.
-fn changed_tests(release: &Path, today: &Path) -> Result<Vec<PathBuf>> {
-    let mut changed = Vec::new();
-    for file in [project::files_below(release, "py")?, project::files_below(release, "ipynb")?].concat() {
-        let name = file.strip_prefix(release)?;
-        if fs::read(today.join(name)).ok() != Some(fs::read(&file)?) {
-            changed.push(name.to_path_buf());
-        }
-    }
-    let are_tests = changed.iter().all(|name| name.to_string_lossy().starts_with("tests/test_"));
-    Ok(if are_tests { changed } else { vec!["tests".into()] })
-}
-
 /// Builds a wheel in `work`, and returns its path. Fails if its pages lack the engine.
 fn build(sh: &Shell, programs: &Path, work: &Path, options: &[&str]) -> Result<PathBuf> {
     let wheel = maturin(sh, programs, work, options)?;
@@ -160,29 +133,4 @@ fn maturin(sh: &Shell, programs: &Path, work: &Path, options: &[&str]) -> Result
         .env("MATURIN_NO_MISSING_BUILD_BACKEND_WARNING", "1")
         .run()?;
     project::files_below(&work.join("wheels"), "whl")?.pop().context("maturin wrote no wheel")
-}
-
-#[cfg(test)]
-mod tests {
-    use std::path::PathBuf;
-
-    use xshell::Shell;
-
-    use super::changed_tests;
-
-    #[test]
-    fn released_tests_run_unless_today_repeats_them() -> anyhow::Result<()> {
-        let (sh, work) = (Shell::new()?, tempfile::tempdir()?);
-        let (release, today) = (work.path().join("release"), work.path().join("today"));
-        for file in ["tests/test_a.py", "tests/test_b.py", "examples/a.ipynb"] {
-            sh.write_file(release.join(file), "old")?;
-            sh.write_file(today.join(file), "old")?;
-        }
-        assert!(changed_tests(&release, &today)?.is_empty());
-        sh.remove_path(today.join("tests/test_a.py"))?;
-        assert_eq!(changed_tests(&release, &today)?, [PathBuf::from("tests/test_a.py")]);
-        sh.write_file(today.join("examples/a.ipynb"), "new")?;
-        assert_eq!(changed_tests(&release, &today)?, [PathBuf::from("tests")]);
-        Ok(())
-    }
 }

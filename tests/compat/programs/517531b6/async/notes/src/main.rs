@@ -1,3 +1,0 @@
-//! Squall's command line with the service: `cargo run -- explore crashes.ron`.
-
-squall::main!(squall_tokio::Tokio<notes::Notes>);

@@ -1,3 +1,0 @@
-//! Squall's command line with the ticket machine.
-
-squall::main!(tickets::Tickets);

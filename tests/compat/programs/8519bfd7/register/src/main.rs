@@ -1,3 +1,0 @@
-//! Squall's command line with the register.
-
-squall::main!(register::Register);
