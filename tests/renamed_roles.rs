@@ -339,7 +339,7 @@ fn built_in_models_declare_their_roles_and_label_only_their_messages() {
 
 #[test]
 fn a_sequence_diagram_shows_labels() {
-    let diagram = crate::common::squall(&["export", "raft/forgotten-vote", "--to", "mermaid"]).stdout;
+    let diagram = crate::common::squall(&["export", "raft/forgotten-vote", "--format", "mermaid"]).stdout;
     let diagram = String::from_utf8(diagram).expect("UTF-8");
     assert!(diagram.contains(": RequestVote · vote"), "{diagram}");
 }

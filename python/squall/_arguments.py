@@ -29,7 +29,7 @@ def options(**values: object) -> list[str]:
     """Returns `--name=value` for each value, once for each item of a list. None and False give nothing."""
     words = []
     for name, value in values.items():
-        flag = "--" + name.rstrip("_").replace("_", "-")
+        flag = "--" + name.replace("_", "-")
         if value is True:
             words.append(flag)
         elif value is not None and value is not False:

@@ -205,7 +205,7 @@ def hunt(
     env: Mapping[str, str] | None = None,
     out: StrPath | None = None,
     progress: ProgressOption = True,
-    **aliases: Duration | None,
+    for_: Duration | None = None,
 ) -> Hunt:
     """Searches for rare failures. With `out`, the "file" of each failure is a scenario that repeats it.
 
@@ -214,9 +214,10 @@ def hunt(
 
     `squall hunt --help` describes the options. `for_` is another name for `max_time`.
     """
-    if unknown := aliases.keys() - {"for_"}:
-        raise TypeError(f"hunt() got an unexpected keyword argument {min(unknown)!r}")
-    flags = options(runs=runs, max_time=max_time, seed=seed, by=by, keep_settings=keep_settings, **aliases)
+    if max_time is not None and for_ is not None:
+        raise TypeError("hunt() takes max_time or for_, not both")
+    max_time = for_ if max_time is None else max_time
+    flags = options(runs=runs, max_time=max_time, seed=seed, by=by, keep_settings=keep_settings)
     flags += options(exhaustive=exhaustive, first=first) + _campaign_options(set, jobs, max_events, max_memory)
     flags += _program_options(bin, allow_programs, env)
     result = Hunt(*_campaign(Command.on(scenario, "hunt", flags), out, progress))

@@ -39,7 +39,7 @@ def test_the_example_has_a_plot_and_a_player_with_its_engine() -> None:
 
 
 def test_long_work_shows_a_bar_and_removes_it() -> None:
-    code = "import squall\n_ = squall.hunt('raft/two-operations', for_='3s', runs=10**9)"
+    code = "import squall\n_ = squall.hunt('raft/two-operations', max_time='3s', runs=10**9)"
     messages = []
 
     class Client(NotebookClient):

@@ -23,7 +23,7 @@ pub struct ExportArgs {
     pub scenario: String,
     /// Format: perfetto, otlp, shiviz, mermaid, itf, prometheus (totals), openmetrics (Prometheus with timestamps),
     /// csv (events), timeseries (curves as CSV) or jepsen
-    #[arg(long = "format", alias = "to", value_name = "FORMAT", value_parser = target)]
+    #[arg(long = "format", value_name = "FORMAT", value_parser = target)]
     pub to: Target,
     /// Override a field, as in cluster.nodes=7; repeatable
     #[arg(long = "set", value_name = "PATH=VALUE", add = crate::cli::complete::fields())]

@@ -162,7 +162,7 @@ fn a_shard_script_runs_under_sh() {
     let words = [&["explore", "solo/restart", "--seeds", "2", "--set", faults][..], &SHORT].concat();
     let alone = json(&typed(&home, &[&words[..], &["--json"]].concat()));
     for dir in ["it's a\n$job", "-job", "."] {
-        let option = format!("--dir={dir}");
+        let option = format!("--out={dir}");
         let cluster =
             [&["cluster", "--on", "slurm", "--write", "--shards", "1", &option][..], &words].concat();
         assert_eq!(code(&typed(&home, &cluster)), 0);
@@ -198,7 +198,7 @@ fn what_is_wrong_is_told_before_anything_is_submitted() {
         assert!(code(&output) == 2 && err(&output).contains(says), "{words:?}: {}", err(&output));
         assert!(!home.join("squall-cluster").exists(), "{words:?}");
     }
-    let write = ["cluster", "--on", "kubernetes", "--write", "--dir", "jobs/a b", "explore", "raft/healthy"];
+    let write = ["cluster", "--on", "kubernetes", "--write", "--out", "jobs/a b", "explore", "raft/healthy"];
     let output = typed(&home, &write);
     assert!(code(&output) == 0 && err(&output).contains("kubectl create"), "{}", err(&output));
     let script = std::fs::read_to_string(home.join("jobs/a b/shard.sh")).expect("a script");
@@ -207,6 +207,6 @@ fn what_is_wrong_is_told_before_anything_is_submitted() {
         "{script}"
     );
     let other =
-        typed(&home, &["cluster", "--write", "--on", "slurm", "--dir", "jobs/a b", "explore", "cap/raft"]);
+        typed(&home, &["cluster", "--write", "--on", "slurm", "--out", "jobs/a b", "explore", "cap/raft"]);
     assert!(code(&other) == 2 && err(&other).contains("holds another job"), "{}", err(&other));
 }

@@ -8,7 +8,7 @@ use serde_json::Value;
 use crate::common::{code, err, folder, json, out, squall};
 
 fn exported(scenario: &str, format: &str, more: &[&str]) -> String {
-    let mut arguments = vec!["export", scenario, "--to", format, "--until", "2s"];
+    let mut arguments = vec!["export", scenario, "--format", format, "--until", "2s"];
     arguments.extend(more);
     let output = squall(&arguments);
     assert_eq!(code(&output), 0, "{format}: {}", err(&output));
@@ -208,7 +208,7 @@ fn every_format_keeps_to_from_and_until() {
     let count: usize = counts.filter_map(|line| line.rsplit(' ').next()?.parse::<usize>().ok()).sum();
     assert_eq!(count, exported("raft/healthy", "jepsen", &window).matches(":type :invoke").count());
     assert!(count > 0 && !text.contains("squall_metric"), "{text}");
-    let reversed = squall(&["export", "raft/healthy", "--to", "csv", "--from", "2s", "--until", "1s"]);
+    let reversed = squall(&["export", "raft/healthy", "--format", "csv", "--from", "2s", "--until", "1s"]);
     assert!(code(&reversed) == 2 && err(&reversed).contains("is after --until"), "{}", err(&reversed));
 }
 
@@ -239,7 +239,7 @@ fn exports_stream() {
                 "service/checkout-during-failover",
                 "--set",
                 "run.duration=120s",
-                "--to",
+                "--format",
                 format,
             ])
             .stdout(Stdio::piped())
@@ -282,12 +282,12 @@ fn shiviz_has_vector_clocks() {
 #[test]
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn mermaid_fits_and_says_what_it_left_out() {
-    let arguments = ["export", "raft/leader-crash", "--to", "mermaid"];
+    let arguments = ["export", "raft/leader-crash", "--format", "mermaid"];
     let output = squall(&arguments);
     let text = out(&output);
     assert!(text.starts_with("sequenceDiagram\n") && text.chars().count() <= 50_000);
     assert!(err(&output).contains("the diagram shows 0.000000 s to "), "{}", err(&output));
-    let reason = squall(&["export", "raft/local-reads", "--to", "mermaid"]);
+    let reason = squall(&["export", "raft/local-reads", "--format", "mermaid"]);
     assert!(err(&reason).contains("what led to the result of a failed check"), "{}", err(&reason));
     assert!((100..2_000).contains(&out(&reason).lines().count()), "{}", out(&reason));
     assert!(!text.contains([';', '#']), "these end a statement");
@@ -324,6 +324,6 @@ fn a_table_and_a_history_are_of_the_same_run() {
     exported("solo/restart", "jepsen", &["--out", path]);
     let judged = json(&squall(&["check", path, "--model", "key-value", "--json"]));
     assert_eq!(judged["verdict"], "pass", "{judged}");
-    let odd = squall(&["export", "solo/restart", "--to", "perfeto"]);
+    let odd = squall(&["export", "solo/restart", "--format", "perfeto"]);
     assert!(code(&odd) == 2 && err(&odd).contains("perfetto"), "{}", err(&odd));
 }

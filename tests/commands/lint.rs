@@ -72,14 +72,3 @@ fn an_option_is_shown_only_where_it_applies_and_accepted_everywhere() {
     }
     assert_eq!(code(&squall(&["--allow-programs", "list", "models", "--bin", "node"])), 0);
 }
-
-#[test]
-fn an_old_option_name_is_a_hidden_alias() {
-    for (command, name, old) in
-        [("hunt", "--max-time", "--for"), ("export", "--format", "--to"), ("cluster", "--out", "--dir")]
-    {
-        let help = out(&squall(&[command, "--help"]));
-        assert!(help.contains(&format!("{name} <")) && !help.contains(&format!("{old} ")), "{help}");
-        assert!(!err(&squall(&[command, old])).contains("unexpected argument"));
-    }
-}

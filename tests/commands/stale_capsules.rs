@@ -178,7 +178,7 @@ fn a_kept_run_fails_after_a_change_of_timing_until_the_fix() {
     assert!(code(&hunted) == 0 && warns(1) && !warns(2), "{hunted:?}");
 
     // Without time for the search, a pass proves nothing.
-    let hurried = squall(&["hunt", &name, "--for", "0s", "--json"]);
+    let hurried = squall(&["hunt", &name, "--max-time", "0s", "--json"]);
     let undecided = crate::common::json(&hurried)["kept_undecided"].clone();
     assert_eq!((code(&hurried), &undecided[1]), (1, &second.into()), "{hurried:?}");
 }

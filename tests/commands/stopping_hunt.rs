@@ -18,12 +18,12 @@ fn hunt(dir: &Path, options: &str) -> Output {
 fn a_hunt_without_runs_says_why() {
     let dir = folder("hunt-no-runs");
     assert_eq!(
-        out(&hunt(&dir, "--for 0s")),
+        out(&hunt(&dir, "--max-time 0s")),
         "quorum/r1w1-stale: no new runs, because the time of --max-time ran out first\n"
     );
     assert_eq!(out(&hunt(&dir, "--runs 0")), "quorum/r1w1-stale: no new runs, because --runs is 0\n");
     assert_eq!(json(&hunt(&dir, "--max-time 0s --json"))["stopped"], true);
-    assert_eq!(json(&hunt(&dir, "--for 1h --runs 1 --json"))["stopped"], false);
+    assert_eq!(json(&hunt(&dir, "--max-time 1h --runs 1 --json"))["stopped"], false);
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! End-to-end tests of ending `squall shrink` early: with `--for`, a signal or a kill.
+//! End-to-end tests of ending `squall shrink` early: with `--max-time`, a signal or a kill.
 
 use std::io::{BufRead, BufReader};
 use std::path::Path;
@@ -28,14 +28,15 @@ fn assert_fails_again(file: &Path) {
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_time_limit_ends_with_a_result() {
     let file = folder("shrink-for").join("small.capsule");
-    let output = squall(&["shrink", SLOW, "--for", "0s", "--json", "--out", &file.display().to_string()]);
+    let output =
+        squall(&["shrink", SLOW, "--max-time", "0s", "--json", "--out", &file.display().to_string()]);
     assert_eq!(code(&output), 0, "{}", err(&output));
     assert_eq!(json(&output)["stopped"], true);
     assert_fails_again(&file);
 
-    let output = squall(&["shrink", "quorum/lost-updates", "--for", "1h", "--json"]);
+    let output = squall(&["shrink", "quorum/lost-updates", "--max-time", "1h", "--json"]);
     assert_eq!(json(&output)["stopped"], false);
-    assert_eq!(code(&squall(&["shrink", SLOW, "--for", "soon"])), 2);
+    assert_eq!(code(&squall(&["shrink", SLOW, "--max-time", "soon"])), 2);
 }
 
 #[cfg(unix)]

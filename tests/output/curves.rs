@@ -14,7 +14,7 @@ fn exported(arguments: &[&str]) -> String {
 
 /// Returns the curves and the metrics of a run.
 fn curves(scenario: &[&str]) -> (Table, Value) {
-    let table = Table::parse(&exported(&[scenario, &["--to", "timeseries"]].concat()));
+    let table = Table::parse(&exported(&[scenario, &["--format", "timeseries"]].concat()));
     (table, json(&squall(&[&["run", "--json"], scenario].concat()))["metrics"].take())
 }
 
@@ -80,7 +80,7 @@ fn services_replicas_and_rumors_have_their_curves() {
 
 #[test]
 fn a_window_and_a_step_select_the_rows() {
-    let arguments = ["raft/healthy", "--to", "timeseries", "--until", "2s", "--step", "250ms"];
+    let arguments = ["raft/healthy", "--format", "timeseries", "--until", "2s", "--step", "250ms"];
     let whole = Table::parse(&exported(&arguments));
     let part = Table::parse(&exported(&[&arguments[..], &["--from", "1.5s"]].concat()));
     assert_eq!(part.texts("time_s"), ["1.75", "2"]);
@@ -91,7 +91,7 @@ fn a_window_and_a_step_select_the_rows() {
 
 #[test]
 fn openmetrics_has_timestamps_and_ends_with_the_totals() {
-    let run = ["raft/healthy", "--until", "2s", "--to"];
+    let run = ["raft/healthy", "--until", "2s", "--format"];
     let text =
         exported(&[&run[..], &["openmetrics", "--step", "1s", "--start", "2001-09-09T01:46:40Z"]].concat());
     assert_eq!(
@@ -122,7 +122,7 @@ fn a_wrong_step_or_start_is_refused_with_a_remedy() {
         (&["openmetrics", "--start", "2026-02-30"], "such as 2026-03-01T12:00:00Z"),
         (&["openmetrics", "--start", "now-99years"], "now-4h"),
     ] {
-        let output = squall(&[&["export", "raft/healthy", "--until", "2s", "--to"], arguments].concat());
+        let output = squall(&[&["export", "raft/healthy", "--until", "2s", "--format"], arguments].concat());
         assert!(code(&output) == 2 && err(&output).contains(remedy), "{arguments:?}: {}", err(&output));
     }
 }

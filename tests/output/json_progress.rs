@@ -41,16 +41,16 @@ fn campaigns_and_hunts_count_their_runs_to_the_end() {
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn other_work_has_its_own_unit_or_no_total() {
     assert_eq!(updates("shrink quorum/lost-updates").0[0]["unit"], "steps");
-    assert!(updates("hunt quorum/r1w1-stale --set run.duration=1s --for 0s").0[0]["total"].is_null());
+    assert!(updates("hunt quorum/r1w1-stale --set run.duration=1s --max-time 0s").0[0]["total"].is_null());
     let (run, _) = updates("run raft/healthy --set run.duration=100h --max-time 3s");
     assert!(run[0]["unit"] == "simulated ms" && run[0]["total"].as_u64() >= Some(360_000_000), "{}", run[0]);
 }
 
-/// The test ends the hunt as soon as it has read the hint. `--for` only ends a hunt that prints none.
+/// The test ends the hunt as soon as it has read the hint. `--max-time` only ends a hunt that prints none.
 #[test]
 fn only_a_dev_build_prints_its_hint_between_the_updates() {
     let mut squall = Command::new(env!("CARGO_BIN_EXE_squall"));
-    squall.args("hunt raft/healthy --set run.duration=1s --runs 100000000 --jobs 1 --for".split(' '));
+    squall.args("hunt raft/healthy --set run.duration=1s --runs 100000000 --jobs 1 --max-time".split(' '));
     squall.arg(if IS_RELEASE_BUILD { "6s" } else { "120s" }).env("SQUALL_PROGRESS", "json");
     let mut child = squall.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().expect("it starts");
     let mut lines = BufReader::new(child.stderr.take().expect("a pipe")).lines().map_while(Result::ok);

@@ -15,7 +15,7 @@ pub struct ClusterArgs {
     #[arg(long, value_name = "ENGINE", value_enum)]
     pub on: Option<Scheduler>,
     /// Directory for the job's files, its shards and the result, on a file system that all workers share
-    #[arg(long = "out", alias = "dir", value_name = "DIR", default_value = "squall-cluster", value_hint = ValueHint::DirPath)]
+    #[arg(long = "out", value_name = "DIR", default_value = "squall-cluster", value_hint = ValueHint::DirPath)]
     pub dir: PathBuf,
     /// Number of shards; every command except hunt uses at least 2
     #[arg(long, value_name = "N", default_value_t = 64, value_parser = clap::value_parser!(u64).range(1..=100_000))]

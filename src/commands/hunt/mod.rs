@@ -53,7 +53,7 @@ pub struct HuntArgs {
     #[arg(long, alias = "seeds", value_name = "N", value_parser = runs)]
     pub runs: Option<u64>,
     /// Stop after this much wall-clock time, as in 60s, at the end of a round
-    #[arg(long = "max-time", alias = "for", value_name = "TIME")]
+    #[arg(long = "max-time", value_name = "TIME")]
     pub time: Option<SimDuration>,
     /// First seed; the same seed and number of runs give the same result [default: the capsule's seed, else 1]
     #[arg(long, value_name = "N")]

@@ -33,7 +33,7 @@ pub struct ImportArgs {
     #[arg(value_name = "FILE|DIR", required = true, value_hint = ValueHint::AnyPath)]
     pub inputs: Vec<PathBuf>,
     /// Write the scenario to FILE instead of standard output. Only YAML has the comments; .json and .ron also work
-    #[arg(short, long, alias = "output", value_name = "FILE", value_hint = ValueHint::FilePath)]
+    #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub out: Option<PathBuf>,
     /// Replace FILE if it exists
     #[arg(long, requires = "out")]

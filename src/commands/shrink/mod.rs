@@ -40,7 +40,7 @@ pub struct ShrinkArgs {
     #[arg(short, long = "out", value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub out: Option<PathBuf>,
     /// Stop after this much wall-clock time, as in 60s, with the smallest run so far
-    #[arg(long = "max-time", alias = "for", value_name = "TIME")]
+    #[arg(long = "max-time", value_name = "TIME")]
     pub time: Option<SimDuration>,
     /// Print a Rust test that repeats the smallest run, ready to paste
     #[arg(long, conflicts_with = "json")]

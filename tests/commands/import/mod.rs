@@ -21,8 +21,18 @@ fn text(path: &Path) -> &str {
 /// Exports 20 s of a library scenario without its faults. The spans `queue` lose their name, so only times show waits.
 fn export(name: &str, every: u32, dir: &Path) -> PathBuf {
     let every = format!("model.Service.trace_every={every}");
-    let spans =
-        squall(&["export", name, "--to", "otlp", "--set", &every, "--set", "faults=[]", "--until", "20s"]);
+    let spans = squall(&[
+        "export",
+        name,
+        "--format",
+        "otlp",
+        "--set",
+        &every,
+        "--set",
+        "faults=[]",
+        "--until",
+        "20s",
+    ]);
     let path = dir.join("traces.json");
     std::fs::write(&path, out(&spans).replace("\"name\": \"queue\"", "\"name\": \"unnamed\"")).unwrap();
     path
@@ -201,7 +211,7 @@ fn a_short_recording_still_refutes_a_long_tail() {
     squall(&[
         "export",
         text(&scenario),
-        "--to",
+        "--format",
         "otlp",
         "--set",
         "model.Service.trace_every=1",

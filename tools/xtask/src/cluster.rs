@@ -56,7 +56,7 @@ pub fn run(sh: &Shell, squall: &Path) -> Result<()> {
     }
 
     let programs = project::python_environment(sh, folder, &["kubernetes-validate==1.37.0"])?;
-    cmd!(sh, "{squall} cluster --on kubernetes --write --dir kubernetes explore solo/restart")
+    cmd!(sh, "{squall} cluster --on kubernetes --write --out kubernetes explore solo/restart")
         .ignore_stderr()
         .run()?;
     // The validator requires the name that the API server would generate.
@@ -78,7 +78,7 @@ pub fn run_inside(sh: &Shell, squall: &Path, folder: &Path) -> Result<()> {
     test_lost_node(sh, squall)?;
 
     println!("--stop-after cancels the rest of a job.");
-    let enough = cmd!(sh, "{squall} cluster --on slurm --dir enough --shards 500 --stop-after 1").args([
+    let enough = cmd!(sh, "{squall} cluster --on slurm --out enough --shards 500 --stop-after 1").args([
         "explore",
         "quorum/r1w1-stale",
         "--seeds",
@@ -93,7 +93,7 @@ pub fn run_inside(sh: &Shell, squall: &Path, folder: &Path) -> Result<()> {
 
     println!("An unknown partition is an error.");
     let status =
-        spawn(sh, cmd!(sh, "{squall} cluster --dir wrong --partition nowhere {EXPLORE...}"), "wrong")?
+        spawn(sh, cmd!(sh, "{squall} cluster --out wrong --partition nowhere {EXPLORE...}"), "wrong")?
             .wait()?;
     let is_explained = sh.read_file("wrong.err")?.to_lowercase().contains("invalid partition");
     ensure!(status.code() == Some(2) && is_explained, "an unknown partition: {status}");
@@ -135,7 +135,7 @@ fn test_pending_and_cancelled_job(sh: &Shell, squall: &Path) -> Result<()> {
     let submit = || {
         cmd!(
             sh,
-            "{squall} cluster --dir 'a job' --shards 8 --partition short --account physics --time 20min {EXPLORE...}"
+            "{squall} cluster --out 'a job' --shards 8 --partition short --account physics --time 20min {EXPLORE...}"
         )
     };
     let mut watcher = spawn(sh, submit(), "pending")?;
@@ -163,7 +163,7 @@ fn test_pending_and_cancelled_job(sh: &Shell, squall: &Path) -> Result<()> {
 fn test_lost_node(sh: &Shell, squall: &Path) -> Result<()> {
     println!("A job that loses a node has the result of one machine.");
     let mut watcher =
-        spawn(sh, cmd!(sh, "{squall} cluster --dir 'a job' --shards 8 {EXPLORE...}"), "cluster")?;
+        spawn(sh, cmd!(sh, "{squall} cluster --out 'a job' --shards 8 {EXPLORE...}"), "cluster")?;
     // Stopping a shard on node b makes sure that the node fails in the middle of it.
     let mut stopped = None;
     wait_for("a shard on node b", || {

@@ -17,18 +17,18 @@ pub fn run(sh: &Shell, squall: &Path) -> Result<()> {
     cmd!(sh, "npm install --silent --no-audit --no-fund mermaid").ignore_stdout().run()?;
 
     for format in ["perfetto", "otlp", "shiviz", "mermaid", "itf", "prometheus", "csv", "jepsen"] {
-        cmd!(sh, "{squall} export raft/leader-crash --until 2s --to {format} --out run.{format}")
+        cmd!(sh, "{squall} export raft/leader-crash --until 2s --format {format} --out run.{format}")
             .ignore_stderr()
             .run()?;
     }
-    cmd!(sh, "{squall} export service/m-m-1 --until 2s --to otlp --out services.otlp").run()?;
+    cmd!(sh, "{squall} export service/m-m-1 --until 2s --format otlp --out services.otlp").run()?;
     for (name, scenario) in [
         ("run", "raft/leader-crash"),
         ("log", "log/consumers-too-slow"),
         ("services", "service/slow-consumer"),
     ] {
         for format in ["openmetrics", "timeseries"] {
-            cmd!(sh, "{squall} export {scenario} --to {format} --out {name}.{format}").run()?;
+            cmd!(sh, "{squall} export {scenario} --format {format} --out {name}.{format}").run()?;
         }
     }
     // The comparison fails its gate, and the JUnit file must say so.
