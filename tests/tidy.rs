@@ -22,8 +22,7 @@ pub fn files(folders: &[&str], ending: &str) -> Vec<PathBuf> {
         for entry in entries {
             let path = entry.expect("a readable entry").path();
             let name = path.file_name().expect("a name").to_string_lossy().into_owned();
-            // The compatibility suite holds released code, which must not change.
-            if path == root().join("tests/compat") || path.ends_with("node_modules") {
+            if path.ends_with("node_modules") {
                 continue;
             }
             if path.is_dir() && name != "target" && !name.starts_with('.') {

@@ -7,7 +7,6 @@ mod book;
 mod browser;
 mod ci;
 mod cluster;
-mod compat;
 mod decisions;
 mod editor;
 mod engine;
@@ -22,6 +21,7 @@ mod release;
 mod scripts;
 mod servers;
 mod soak;
+mod stored;
 mod testbed;
 
 use std::path::PathBuf;
@@ -172,13 +172,22 @@ enum Task {
     Outside,
     /// Pack the libraries for a registry, in target/package
     Crates,
-    /// Check that the commands and stored data of the released commits still work
-    Compat {
+    /// Check that the stored data of every release opens, and that the last release's command line works
+    ///
+    /// Requires Linux, python3 and go.
+    Stored {
         #[command(flatten)]
         binary: Binary,
-        /// Skip the slow scenarios
+        /// Load the slow scenarios without running them
         #[arg(long)]
         quick: bool,
+    },
+    /// Record a release in tests/stored, from its binary
+    RecordRelease {
+        /// The short hash of the release
+        commit: String,
+        #[command(flatten)]
+        binary: Binary,
     },
     /// Mutate Raft and the quorums, and report the mutants that no test catches
     ///
@@ -254,7 +263,8 @@ fn main() -> Result<()> {
         Task::Stories { binary, runs } => nodes::stories::run(sh, &binary.path(sh)?, runs),
         Task::Outside => outside::run(sh),
         Task::Crates => release::crates::pack(sh, &project::target_dir(sh, "target")),
-        Task::Compat { binary, quick } => compat::check_commands(sh, &binary.path(sh)?, quick),
+        Task::Stored { binary, quick } => stored::check(sh, &binary.path(sh)?, quick),
+        Task::RecordRelease { commit, binary } => stored::record(sh, &binary.path(sh)?, &commit),
         Task::Mutants(options) => mutants::run(sh, &options),
         Task::Soak { binary, options } => soak::run(sh, &binary.path(sh)?, &options),
         Task::Decisions { binary, options } => decisions::run(sh, &binary.path(sh)?, &options),

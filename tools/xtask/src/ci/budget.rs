@@ -23,7 +23,7 @@ pub const GATE: [(Step, f64); 13] = [
     (Step::Examples, 0.02),
     (Step::Long, 0.65),
     (Step::Speed, 0.22),
-    (Step::Commands, 0.11),
+    (Step::Stored, 0.11),
     (Step::Sample, 0.08),
     (Step::Lesson, 0.01),
     (Step::Python, 0.03),

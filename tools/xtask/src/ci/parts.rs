@@ -33,7 +33,7 @@ impl Part {
             Part::Packages => &[Step::Engine, Step::Outside],
             Part::Platforms => &[Step::Platforms, Step::Features, Step::Doc],
             Part::Programs => &[Step::Install, Step::Nodes, Step::Servers, Step::Tutorial, Step::Stories],
-            Part::Evidence => &[Step::Install, Step::Sweeps, Step::Figures, Step::Products, Step::Compat],
+            Part::Evidence => &[Step::Install, Step::Sweeps, Step::Figures, Step::Products, Step::AllStored],
             Part::Assertions => &[Step::Assertions],
             Part::Tools => &[Step::Install, Step::Bench, Step::Cluster, Step::Readers, Step::Editor],
         }
@@ -70,8 +70,8 @@ impl Part {
             }
             Part::Evidence => {
                 "book/src/accuracy.md book/src/guide/rust.md checks/squall-checks/src models/src scenarios/library scenarios/src
-                sim-core/src tests/compat/commands tests/corrected.tsv tests/figures tests/golden tests/manual
-                tests/sweeps tools/devtools tools/validation tools/xtask/src/compat.rs"
+                sim-core/src tests/corrected.tsv tests/figures tests/golden tests/manual tests/stored
+                tests/sweeps tools/devtools tools/validation tools/xtask/src/stored"
             }
             Part::Assertions => {
                 "checks/squall-checks/src/stats models/src scenarios/library scenarios/src sim-core/src"

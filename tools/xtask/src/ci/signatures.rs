@@ -1,4 +1,4 @@
-//! Checks that every type of Squall in a documented signature has a documented path.
+//! Checks that every type of Squall in a documented signature of `squall` or `squall-tokio` has a documented path there.
 //!
 //! It reads rustdoc's JSON, which the crate `rustdoc-types` describes. That format is unstable, so this relies on few keys.
 
@@ -9,6 +9,9 @@ use serde_json::Value;
 use xshell::{Shell, cmd};
 
 use crate::project::{self, root};
+
+/// The crates that have a stable API.
+const PUBLIC: [&str; 2] = ["squall", "squall_tokio"];
 
 /// The JSON of each crate, by its name.
 struct Crates(BTreeMap<String, Value>);
@@ -42,14 +45,11 @@ pub fn check(sh: &Shell) -> Result<()> {
             }
         }
     }
-    let has_hidden = documented.keys().any(|path| path.contains("__private"));
+    let has_hidden = documented.keys().any(|path| path.contains("::__"));
     ensure!(!named.is_empty() && !has_hidden, "the format of rustdoc's JSON has changed");
     named.retain(|(path, _)| !documented.contains_key(path));
     let lines = String::from_iter(named.iter().map(|(path, owner)| format!("\n  {path}, in {owner}")));
-    ensure!(
-        named.is_empty(),
-        "export these types in `settings` or `details`, or hide the members that name them:{lines}"
-    );
+    ensure!(named.is_empty(), "export these types from `squall`, or hide the members that name them:{lines}");
     println!("the signatures of {} documented items name only documented types", documented.len());
     Ok(())
 }
@@ -58,7 +58,8 @@ impl Crates {
     /// Returns the items that have a path without a hidden part, by the paths of their definitions.
     fn documented(&self) -> BTreeMap<String, Item<'_>> {
         let mut found = BTreeMap::new();
-        let mut open = Vec::from_iter(self.0.values().map(|within| Item::of(within, &within["root"])));
+        let public = PUBLIC.iter().filter_map(|name| self.0.get(*name));
+        let mut open = Vec::from_iter(public.map(|within| Item::of(within, &within["root"])));
         while let Some(item) = open.pop() {
             if item.is_hidden() {
                 continue;

@@ -9,7 +9,7 @@ use super::{benchmarks, examples, features, lints, long_tests, readme};
 use crate::platforms::{self, target::Target};
 use crate::release::{self, wheel};
 use crate::{
-    book, browser, cluster, compat, editor, engine, nodes, outside, project, readers, scripts, servers,
+    book, browser, cluster, editor, engine, nodes, outside, project, readers, scripts, servers, stored,
 };
 
 /// The steps, in the order in which they start when several are ready. Long chains of steps come first.
@@ -37,8 +37,8 @@ pub enum Step {
     Long,
     /// Code size, instructions and peak memory against their baseline
     Speed,
-    /// Commands and stored data of the released commits, with a sample of their scenarios
-    Commands,
+    /// Stored data of all releases, with a sample of their scenarios, and the last release's command line
+    Stored,
     /// Nodes in Python and Go, Redis, and ten stories
     Sample,
     /// A served lesson in Chromium
@@ -67,8 +67,8 @@ pub enum Step {
     Figures,
     /// Predictions against the recordings of real products
     Products,
-    /// Commands and stored data of the released commits, with all their scenarios
-    Compat,
+    /// The step `stored`, with all scenarios
+    AllStored,
     /// The test programs of all runtimes
     Nodes,
     /// The scenarios of etcd and Redis, and the SDKs of Antithesis
@@ -142,7 +142,7 @@ impl Step {
             Step::Scripts => &[T::Python, T::Go, T::Node, T::PlayerPackages],
             Step::Wheel => &[T::Python, T::Git, T::Xz, T::Kill, T::Wheel],
             Step::Speed => &[T::Valgrind],
-            Step::Commands | Step::Compat => &[T::Python, T::Go, T::Xz],
+            Step::Stored | Step::AllStored => &[T::Python, T::Go],
             Step::Sample => &[T::Cc, T::Python, T::Go, T::Redis],
             Step::Lesson => &[T::Node, T::PlayerPackages, T::Chromium],
             Step::Python | Step::Products => &[T::Python],
@@ -198,7 +198,7 @@ impl Step {
             Step::Wheel => wheel::check(sh),
             Step::Long => long_tests::run(sh),
             Step::Speed => benchmarks::guard(sh, &squall()?),
-            Step::Commands => compat::check_commands(sh, &squall()?, true),
+            Step::Stored => stored::check(sh, &squall()?, true),
             Step::Sample => {
                 nodes::run_sample(sh, &squall()?)?;
                 servers::run(sh, &squall()?, &servers::Options::redis())?;
@@ -222,7 +222,7 @@ impl Step {
             Step::Products => Ok(cmd!(sh, "python3 -B tools/validation/validate.py check")
                 .env("SQUALL", squall()?)
                 .run()?),
-            Step::Compat => compat::check_commands(sh, &squall()?, false),
+            Step::AllStored => stored::check(sh, &squall()?, false),
             Step::Nodes => nodes::run(sh, &squall()?, &nodes::Options::quick()),
             Step::Servers => {
                 servers::run(sh, &squall()?, &servers::Options::quick())?;

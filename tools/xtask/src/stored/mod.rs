@@ -1,73 +1,79 @@
-//! Checks today's binary against the commands and stored data of the released commits, as recorded in
-//! `tests/compat/commands`.
+//! Checks a binary against `tests/stored`: the files of every release, and the command line of the last one.
 
-use std::path::Path;
+mod commands;
+mod interface;
+mod library;
 
-use anyhow::{Context, Result, ensure};
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Result, ensure};
+use tempfile::TempDir;
 use xshell::{Shell, cmd};
 
-use crate::nodes;
 use crate::project::root;
 
-pub fn check_commands(sh: &Shell, squall: &Path, quick: bool) -> Result<()> {
+/// The archive in the folder of a release.
+const ARCHIVE: &str = "archive.tar.gz";
+
+/// Fails on each difference from a release, unless `tests/corrected.tsv` has its text.
+pub fn check(sh: &Shell, squall: &Path, quick: bool) -> Result<()> {
+    let table = sh.read_file(root().join("tests/corrected.tsv"))?;
+    let corrected: BTreeSet<&str> = table.lines().filter_map(|line| Some(line.split_once('\t')?.0)).collect();
+    let mut found = BTreeSet::new();
+    let mut failures = 0;
+    let mut report = |subject: &str, differences: Vec<String>| {
+        let (excused, broken): (Vec<_>, Vec<_>) =
+            differences.into_iter().partition(|text| corrected.contains(text.as_str()));
+        for text in &broken {
+            println!("FAIL {text}");
+        }
+        println!("{subject}: {} broken, {} corrected", broken.len(), excused.len());
+        failures += broken.len();
+        found.extend(excused);
+    };
+    let mut runs = library::Runs::default();
+    for release in sh.read_dir(folder().join("releases"))? {
+        let copy = copy_of(sh, &release)?;
+        let _folder = sh.push_dir(copy.path());
+        cmd!(sh, "tar -xzf {ARCHIVE} --no-same-owner").quiet().run()?;
+        let mut differences = library::check(sh, squall, quick, &mut runs)?;
+        differences.extend(commands::check(sh, squall)?);
+        report(&release.file_name().unwrap_or_default().to_string_lossy(), differences);
+    }
+    report("the command line", interface::check(sh, squall)?);
+    ensure!(failures == 0, "{failures} differences from the releases; see tests/stored/README.md");
+
+    // A quick check skips scenarios, so only a full one shows that a line is unused.
+    let is_about_scenario = |text: &str| text.split_once(':').is_some_and(|(name, _)| name.contains('/'));
+    let unused: Vec<&str> =
+        corrected.into_iter().filter(|text| is_about_scenario(text) && !found.contains(*text)).collect();
+    ensure!(quick || unused.is_empty(), "remove these unused lines of tests/corrected.tsv: {unused:#?}");
+    Ok(())
+}
+
+/// Records the command line of a release's binary, and writes the release's archive unless it exists.
+pub fn record(sh: &Shell, squall: &Path, commit: &str) -> Result<()> {
+    let work = interface::record(sh, squall, commit)?;
+    let archive = sh.create_dir(folder().join("releases").join(commit))?.join(ARCHIVE);
+    if archive.exists() {
+        println!("{} exists, and stays as it is", archive.display());
+        return Ok(());
+    }
+    let _folder = sh.push_dir(work.path());
+    library::record(sh, squall)?;
+    sh.write_file("needs.ron", cmd!(sh, "{squall} advise").output()?.stdout)?;
+    Ok(cmd!(sh, "tar -czf {archive} --exclude report.html files kept needs.ron offered.json").run()?)
+}
+
+fn folder() -> PathBuf {
+    root().join("tests/stored")
+}
+
+/// Commands write into their folder, so they run in a copy.
+fn copy_of(sh: &Shell, folder: &Path) -> Result<TempDir> {
     let copy = tempfile::tempdir()?;
-    let _folder = sh.push_dir(copy.path());
-    let (root, quick) = (root(), quick.then_some("--quick"));
-    cmd!(sh, "cp -r {root}/tests/compat/commands/. .").run()?;
-    cmd!(sh, "tar -xJf today.tar.xz --no-same-owner").run()?;
-    let (table, mut printed) = (root.join("tests/corrected.tsv"), String::new());
-    for script in [&["compat.py"][..], &["release.py", "check"]] {
-        let output = cmd!(sh, "python3 {script...} {squall} --corrected {table} {quick...}")
-            .ignore_status()
-            .output()?;
-        let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
-        print!("{text}");
-        ensure!(output.status.success(), "{} ended with {}", script[0], output.status);
-        printed += &text;
-    }
-    check_corrections(&sh.read_file(table)?, &printed, quick.is_none())?;
-    sh.read_dir("stored")?.iter().try_for_each(|release| check_stored(sh, squall, release))
-}
-
-/// Checks that each correction of a scenario names one whole finding of the scripts, which match only its start. A quick
-/// run skips scenarios, so only a full one shows that a line is unused.
-fn check_corrections(table: &str, printed: &str, is_full: bool) -> Result<()> {
-    let findings: Vec<&str> = printed
-        .lines()
-        .filter_map(|line| Some(line.strip_prefix("NOTE ")?.split_once(" (corrected: ")?.0))
-        .collect();
-    let starts = table.lines().filter_map(|line| Some(line.split_once('\t')?.0));
-    for start in
-        starts.filter(|start| start.split_once(':').is_some_and(|(subject, _)| subject.contains('/')))
-    {
-        let excused: Vec<&&str> = findings.iter().filter(|finding| finding.starts_with(start)).collect();
-        ensure!(
-            excused.iter().all(|finding| **finding == start),
-            "tests/corrected.tsv: \"{start}\" is only the start of {excused:?}"
-        );
-        ensure!(
-            !is_full || !excused.is_empty(),
-            "tests/corrected.tsv: \"{start}\" excuses nothing; remove it"
-        );
-    }
-    Ok(())
-}
-
-/// Runs the lines of `commands.txt` in a release's folder. Each has an exit code and the arguments that gave it.
-fn check_stored(sh: &Shell, squall: &Path, release: &Path) -> Result<()> {
-    let _folder = sh.push_dir(release);
-    if sh.path_exists("go") {
-        let _environment = nodes::build::compiler_environment(sh);
-        let _module = sh.push_dir("go");
-        cmd!(sh, "go build -trimpath -o bin/ ./...").run()?;
-    }
-    for line in sh.read_file("commands.txt")?.lines() {
-        let words = shlex::split(line).unwrap_or_default();
-        let (code, arguments) = words.split_first().with_context(|| format!("cannot read `{line}`"))?;
-        let output = cmd!(sh, "{squall} {arguments...}").quiet().ignore_status().output()?;
-        let said = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
-        ensure!(output.status.code() == Some(code.parse()?), "{line}\n{}, not {code}\n{said}", output.status);
-    }
-    println!("the stored links and files of {} open", release.file_name().unwrap_or_default().display());
-    Ok(())
+    let path = copy.path();
+    cmd!(sh, "cp -r {folder}/. {path}").quiet().run()?;
+    Ok(copy)
 }
