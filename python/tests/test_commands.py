@@ -208,12 +208,13 @@ def test_every_flag_is_a_keyword(name: str) -> None:
     # A shard has no result, and the others only choose the output.
     if name in ("check", "import_", "validate"):  # They start no program.
         flags -= {"bin", "allow-programs", "env"}
-    assert flags - {"shard", "json", "all", "metrics", "timing"} == keywords - {"progress", "labels"}
+    assert flags - {"shard", "json", "all", "metrics", "timing"} == keywords - {"progress", "labels", "for"}
 
 
-def test_hunt_refuses_a_misspelled_keyword() -> None:
-    with pytest.raises(TypeError, match="'fro_'"):
-        squall.hunt("raft/healthy", fro_="1s")
+def test_hunt_takes_one_time_limit() -> None:
+    assert squall.hunt("raft/healthy", for_="0s")["stopped"]
+    with pytest.raises(TypeError, match="not both"):
+        squall.hunt("raft/healthy", max_time="1s", for_="1s")
 
 
 def test_an_overloaded_run_has_caveats_and_bounds() -> None:
