@@ -9,9 +9,9 @@ use super::steps::Step;
 pub enum Part {
     /// The player's engine, its fingerprints, and all browser tests
     Page,
-    /// The wheel and the archive, the notebook, released Python tests, and the built book
+    /// The wheel and the archive, the notebook, and the built book
     Wheel,
-    /// Squall from packages and from git, with the examples, new crates, and released programs and paths
+    /// Squall from packages and from git, with the examples and new crates
     Packages,
     /// Other targets, few features, API documentation, the workflows and the container's recipe
     Platforms,
@@ -33,7 +33,7 @@ impl Part {
             Part::Packages => &[Step::Engine, Step::Outside],
             Part::Platforms => &[Step::Platforms, Step::Features, Step::Doc],
             Part::Programs => &[Step::Install, Step::Nodes, Step::Servers, Step::Tutorial, Step::Stories],
-            Part::Evidence => &[Step::Install, Step::Sweeps, Step::Figures, Step::Products, Step::Compat],
+            Part::Evidence => &[Step::Install, Step::Sweeps, Step::Figures, Step::Products, Step::AllStored],
             Part::Assertions => &[Step::Assertions],
             Part::Tools => &[Step::Install, Step::Bench, Step::Cluster, Step::Readers, Step::Editor],
         }
@@ -49,12 +49,11 @@ impl Part {
             }
             Part::Wheel => {
                 "book/book.toml book/src/SUMMARY.md pyproject.toml python reports/player/tools
-                tests/compat/python tools/devtools/src/book tools/xtask/src/book tools/xtask/src/release"
+                tools/devtools/src/book tools/xtask/src/book tools/xtask/src/release"
             }
             Part::Packages => {
-                "Cargo.lock Cargo.toml checks/squall-checks/src/compat examples models/src/compat
-                models/src/interface reports/player/Cargo.toml scenarios/src sim-core/src squall-tokio
-                src/commands/new src/templates src/testing.rs tests/compat/paths tests/compat/programs
+                "Cargo.lock Cargo.toml examples models/src/interface reports/player/Cargo.toml scenarios/src
+                sim-core/src squall-tokio src/commands/new src/lib.rs src/templates src/testing.rs
                 tools/xtask/src/outside"
             }
             Part::Platforms => {
@@ -71,8 +70,8 @@ impl Part {
             }
             Part::Evidence => {
                 "book/src/accuracy.md book/src/guide/rust.md checks/squall-checks/src models/src scenarios/library scenarios/src
-                sim-core/src tests/compat/commands tests/corrected.tsv tests/figures tests/golden tests/manual
-                tests/sweeps tools/devtools tools/validation tools/xtask/src/compat.rs"
+                sim-core/src tests/corrected.tsv tests/figures tests/golden tests/manual tests/stored
+                tests/sweeps tools/devtools tools/validation tools/xtask/src/stored"
             }
             Part::Assertions => {
                 "checks/squall-checks/src/stats models/src scenarios/library scenarios/src sim-core/src"
