@@ -11,11 +11,12 @@ const EVENTS_MAX: u64 = 100_000;
 
 /// Prints the fingerprint of each scenario named, with seed 1: `node … ENGINE NAME…`.
 const SCRIPT: &str = "
+    import { execFileSync } from 'node:child_process';
     import { readFileSync } from 'node:fs';
     const [scripts, packed, ...names] = process.argv.slice(1);
     const { ask } = await import(`${scripts}/engine.js`);
-    const { unlzma } = await import(`${scripts}/lzma.js`);
-    const engine = unlzma(Buffer.from(readFileSync(packed, 'utf8').split('\\n')[1], 'base64'));
+    const input = Buffer.from(readFileSync(packed, 'utf8').split('\\n')[1], 'base64');
+    const engine = execFileSync('xz', ['--decompress'], { input, maxBuffer: Infinity });
     const { exports } = new WebAssembly.Instance(new WebAssembly.Module(engine), {});
     const reply = (request) => JSON.parse(ask(exports, request));
     for (const name of names) {

@@ -15,7 +15,7 @@ pub const COURSE_SCRIPT: &str = include_str!("dist/course.js");
 #[doc(hidden)]
 pub const COURSE_STYLE: &str = include_str!("dist/course.css");
 
-/// The WebAssembly engine: its build ID, a newline, then the LZMA-compressed module in base64. `None` unless
+/// The WebAssembly engine: its build ID, a newline, then the xz-compressed module in base64. `None` unless
 /// `cargo xtask engine` has been run.
 pub const ENGINE: Option<&str> = include!(concat!(env!("OUT_DIR"), "/engine.rs"));
 

@@ -1,22 +1,16 @@
 // Packs a compiled engine as pages hold it: node reports/player/pack.mjs MODULE.wasm FILE
-// The file's first line is the build that the engine belongs to; LZMA in base64 follows.
+// The file's first line is the build that the engine belongs to; xz in base64 follows.
 
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { ask } from './src/engine.js';
-import { unlzma } from './src/lzma.js';
-
-/** Where the header of an LZMA file has the length of its content. `xz` leaves it open. */
-const LENGTH_AT = 5;
 
 const [, , from, to] = process.argv;
 const module = readFileSync(from);
-// WebAssembly has no alignment for `pb` to exploit.
-const options = ['--format=lzma', '--lzma1=preset=9e,lc=4,pb=0', '--stdout'];
+// WebAssembly has no alignment for `pb` to exploit. A page allocates the whole dictionary.
+const options = ['--check=crc32', `--lzma2=preset=9e,lc=4,pb=0,dict=${module.length}`, '--threads=1', '--stdout'];
 const packed = execFileSync('xz', [...options, from], { maxBuffer: module.length + 1000 });
-packed.writeBigUInt64LE(BigInt(module.length), LENGTH_AT);
-// Started from what pages get, so that a damaged engine goes nowhere.
-const { exports } = new WebAssembly.Instance(new WebAssembly.Module(unlzma(packed)), {});
+const { exports } = new WebAssembly.Instance(new WebAssembly.Module(module), {});
 const { build } = JSON.parse(ask(exports, 'build'));
 const text = `${build}\n${packed.toString('base64')}`;
 // Cargo compiles Squall again whenever the file is written.

@@ -1,6 +1,5 @@
 // Squall itself, in the page's server or as WebAssembly in workers: scenarios in, runs and verdicts out.
 
-import { unlzma } from './lzma.js';
 import { bytesOf } from './unpack.js';
 
 /** The most workers that run seeds at the same time. */
@@ -24,13 +23,12 @@ export function ask({ memory, request_buffer: room, handle, reply_buffer: place,
 }
 
 /** The worker's script. It names nothing of this module, because the worker does not have it. */
-function serve(send, unpack) {
+function serve(send) {
   let module = null;
   let instance = null;
   onmessage = ({ data }) => {
-    if (data instanceof WebAssembly.Module || data instanceof Uint8Array) {
-      module = data instanceof Uint8Array ? new WebAssembly.Module(unpack(data)) : data;
-      postMessage(module);
+    if (data instanceof WebAssembly.Module) {
+      module = data;
       return;
     }
     try {
@@ -61,15 +59,16 @@ function checked(reply) {
   return reply;
 }
 
-/** A worker. It answers requests one after another, and the engine, packed or as a module, with the module. */
+/** A worker with an instance of the module. It answers requests one after another. */
 class EngineWorker {
-  constructor() {
-    const script = new Blob([`(${serve})(${ask}, ${unlzma})`], { type: 'text/javascript' });
+  constructor(module) {
+    const script = new Blob([`(${serve})(${ask})`], { type: 'text/javascript' });
     this.worker = new Worker(URL.createObjectURL(script));
     this.waiting = [];
     this.ended = null;
     this.worker.onmessage = ({ data }) => this.waiting.shift().resolve(data);
     this.worker.onerror = (event) => this.end(new Error(event.message || 'the browser refuses to start the engine'));
+    this.worker.postMessage(module);
   }
 
   send(message) {
@@ -129,10 +128,12 @@ class Engine {
 /** The window that embeds this page, or its own if there is none of the same origin. */
 const lessonWindow = () => (frameElement ? parent : window);
 
-/** After a failed download, the next player tries again. */
-function forgetModule(trouble) {
-  delete lessonWindow().squallModule;
-  throw trouble;
+/** Unpacks and compiles the engine. It is packed with xz, which halves the size that gzip reaches. */
+async function compile(load) {
+  // The scripts that build and test the engine import this module where no package is installed.
+  const { XzReadableStream } = await import('xz-decompress');
+  const packed = new Blob([bytesOf(await load())]).stream();
+  return WebAssembly.compile(await new Response(new XzReadableStream(packed)).arrayBuffer());
 }
 
 class WasmEngine extends Engine {
@@ -147,24 +148,21 @@ class WasmEngine extends Engine {
   /** Workers, as many as wanted and sensible. The engine is loaded and unpacked when it is first needed. */
   async staff(wanted) {
     const { stops } = this;
-    if (this.isShared) this.module ??= await (lessonWindow().squallModule ??= this.compile().catch(forgetModule));
-    else this.packed ??= await this.load();
+    this.module ??= await this.findModule();
     if (stops !== this.stops) throw new Stopped('stopped');
     const count = Math.min(wanted, navigator.hardwareConcurrency || 2, WORKERS_MAX);
-    while (this.workers.length < count) {
-      const worker = new EngineWorker();
-      this.workers.push(worker);
-      // The first one unpacks the engine for all. Requests wait their turn behind it.
-      this.module = await worker.send(this.module ?? bytesOf(this.packed));
-    }
+    while (this.workers.length < count) this.workers.push(new EngineWorker(this.module));
     return this.workers.slice(0, count);
   }
 
-  /** Returns the module. It has a worker of its own, which no player can stop. */
-  async compile() {
-    const packed = bytesOf(await this.load());
-    const worker = new EngineWorker();
-    return worker.send(packed).finally(() => worker.end(new Stopped('stopped')));
+  /** After a failed download, the next request tries again. */
+  findModule() {
+    const owner = this.isShared ? lessonWindow() : window;
+    owner.squallModule ??= compile(this.load).catch((trouble) => {
+      delete owner.squallModule;
+      throw trouble;
+    });
+    return owner.squallModule;
   }
 
   /** The next request starts new workers. */
