@@ -12,18 +12,12 @@ pub fn quantile(value: f64, error: f64) -> String {
 /// Wraps `text` to 100 columns, prefixing each line with `indent`.
 pub fn wrapped(text: &str, indent: &str) -> String {
     const WIDTH: usize = 100;
-    let mut lines = vec![indent.to_string()];
-    for word in text.split_whitespace() {
-        let line = lines.last_mut().expect("there is one");
-        let is_begun = line.len() > indent.len();
-        if is_begun && line.chars().count() + 1 + word.chars().count() > WIDTH {
-            lines.push(format!("{indent}{word}"));
-        } else {
-            line.push_str(if is_begun { " " } else { "" });
-            line.push_str(word);
-        }
-    }
-    lines.join("\n")
+    let options = textwrap::Options::new(WIDTH)
+        .initial_indent(indent)
+        .subsequent_indent(indent)
+        .break_words(false)
+        .word_splitter(textwrap::WordSplitter::NoHyphenation);
+    textwrap::fill(&Vec::from_iter(text.split_whitespace()).join(" "), options)
 }
 
 /// Formats the footer of a metrics table that counts the omitted metrics. Empty if there are none.

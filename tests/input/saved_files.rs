@@ -213,6 +213,8 @@ fn files_without_text_are_named_with_what_to_do() {
         ),
         (b"PK\x03\x04\x14\0\0\0\x08\0history.edn\xb5", "zip archive; unpack it"),
         (b"%PDF-1.7\n%\xe2\xe3\xcf\xd3\n", "this is a PDF"),
+        (b"{\\rtf1\\ansi 0.25}", "save it as plain text"),
+        (b"0\0.\x005\0\n\0", "UTF-16 without a byte-order mark"),
         (b"\x1f\x8b\x08\0\0\0\0\0\0\x03\x4b", "gzip file is cut off or damaged"),
     ] {
         std::fs::write(&file, bytes).expect("a file");

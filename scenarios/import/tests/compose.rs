@@ -103,6 +103,25 @@ fn only_a_command_that_starts_the_server_keeps_the_recipe() {
 }
 
 #[test]
+fn the_sources_of_a_copy_may_have_wildcards() {
+    for (source, copied) in [
+        ("?.py", "a.py b.py"),
+        ("[^a].py", "b.py"),
+        ("*-*.py", "x-y.py"),
+        ("l*/**.py", "lib/c.py"),
+        ("lib/[[]id].js", "lib/[id].js"),
+    ] {
+        let dockerfile = format!("FROM alpine\nCOPY {source} /usr/local/bin/\nCMD [\"serve\"]");
+        let mut files = vec![("compose.yaml", "services: {web: {build: .}}"), ("Dockerfile", &dockerfile)];
+        files.extend(["a.py", "b.py", "x-y.py", "lib/c.py", "lib/[id].js"].map(|name| (name, "")));
+        let (model, text) = model("wildcards [1]", &files);
+        let mounts = model["groups"][0]["mounts"].as_object().expect(&text);
+        let found = Vec::from_iter(mounts.values().filter_map(|mount| mount["Project"].as_str()));
+        assert_eq!(found.join(" "), copied, "{text}");
+    }
+}
+
+#[test]
 fn the_dockerfile_gives_what_the_service_does_not_state() {
     let dockerfile = r#"
 ARG VERSION=3.11

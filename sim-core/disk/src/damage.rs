@@ -59,8 +59,8 @@ pub(crate) fn plan<B: Bytes>(
         })?;
     }
     match damage {
-        Damage::FlipBits(count) => flip(&spans, count, Random(seed), open),
-        Damage::Misdirect(count) => misdirect(&spans, count, Random(seed), open),
+        Damage::FlipBits(count) => flip(&spans, count, Random::new(seed), open),
+        Damage::Misdirect(count) => misdirect(&spans, count, Random::new(seed), open),
         Damage::Truncate(bytes) => {
             let largest = spans.chunk_by(|a, b| a.file == b.file).max_by_key(|spans| total(spans));
             let last = largest.and_then(<[Span]>::last).filter(|_| bytes > 0);

@@ -6,8 +6,6 @@
 
 mod abridge;
 mod arrival_times;
-#[doc(hidden)]
-mod compat;
 mod date;
 mod file_type;
 mod gzip;
@@ -26,7 +24,3 @@ pub use lookalike::lookalike;
 pub use stream::stream;
 pub use table::TableError;
 pub use text::{line_and_column, read, text};
-
-#[doc(hidden)]
-#[deprecated]
-pub use crate::compat::*;

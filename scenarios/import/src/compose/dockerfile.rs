@@ -153,7 +153,7 @@ impl Build<'_> {
             let Source::Path(source) = source else { continue };
             let source = filled(&source.value);
             let reals = match from {
-                None => matches(&normalized(&self.context.join(source.trim_start_matches('/')))),
+                None => matches(self.context, Path::new(source.trim_start_matches('/'))),
                 Some(stage) => find(earlier, &filled(&stage.value))
                     .map(|own| own.real(&Path::new("/").join(&source)))
                     .unwrap_or_default(),
@@ -199,15 +199,8 @@ impl Image {
 
     /// Returns the real files behind a path of the image.
     fn real(&self, path: &Path) -> Vec<PathBuf> {
-        let behind =
-            |(at, real): &(PathBuf, PathBuf)| Some(normalized(&real.join(path.strip_prefix(at).ok()?)));
-        self.copies
-            .iter()
-            .rev()
-            .filter_map(behind)
-            .map(|real| matches(&real))
-            .find(|all| !all.is_empty())
-            .unwrap_or_default()
+        let behind = |(at, real): &(PathBuf, PathBuf)| Some(matches(real, path.strip_prefix(at).ok()?));
+        self.copies.iter().rev().filter_map(behind).find(|all| !all.is_empty()).unwrap_or_default()
     }
 }
 
@@ -246,18 +239,27 @@ fn words(command: &Command<'_>) -> Vec<String> {
     }
 }
 
-/// Returns the files that a path names. Its last part may have one `*`.
-fn matches(pattern: &Path) -> Vec<PathBuf> {
-    let name = pattern.file_name().unwrap_or_default().to_string_lossy();
-    let Some((start, end)) = name.split_once('*') else {
-        return Vec::from_iter(pattern.exists().then(|| pattern.into()));
-    };
-    let entries =
-        pattern.parent().and_then(|folder| fs::read_dir(folder).ok()).into_iter().flatten().flatten();
-    let fits = |name: &str| name.strip_prefix(start).is_some_and(|rest| rest.ends_with(end));
-    let mut paths = Vec::from_iter(
-        entries.filter(|entry| fits(&entry.file_name().to_string_lossy())).map(|entry| entry.path()),
-    );
+/// Returns the files that `pattern` names in `folder`, sorted. Each part of the pattern may have `*`, `?` and `[…]`.
+fn matches(folder: &Path, pattern: &Path) -> Vec<PathBuf> {
+    let mut paths = vec![folder.to_path_buf()];
+    for part in pattern {
+        paths = match wildcard(&part.to_string_lossy()) {
+            Some(wildcard) => paths
+                .iter()
+                .flat_map(|path| fs::read_dir(path).into_iter().flatten().flatten())
+                .filter(|entry| wildcard.matches(&entry.file_name().to_string_lossy()))
+                .map(|entry| entry.path())
+                .collect(),
+            None => paths.iter().map(|path| path.join(part)).collect(),
+        };
+    }
+    let mut paths = Vec::from_iter(paths.iter().map(|path| normalized(path)).filter(|path| path.exists()));
     paths.sort();
     paths
+}
+
+/// Returns the pattern of a name with wildcards. Docker follows Go's `filepath.Match`, where `**` is `*` and `^` negates.
+fn wildcard(name: &str) -> Option<glob::Pattern> {
+    let pattern = name.contains(['*', '?', '[']).then(|| name.replace("**", "*").replace("[^", "[!"))?;
+    glob::Pattern::new(&pattern).ok()
 }

@@ -1,4 +1,4 @@
-//! A YAML tree with comments, which no serializer of serde can write.
+//! A YAML tree with comments. `serde_saphyr`, which writes all other YAML, drops a comment beside a map or a list.
 
 use std::fmt::Write as _;
 
@@ -133,16 +133,18 @@ impl Yaml {
 
 /// Appends text as lines of comment.
 pub(crate) fn write_comment(text: &str, indent: usize, out: &mut String) {
-    let mut line = String::new();
-    for word in printable(text).split(' ').filter(|word| !word.is_empty()) {
-        if !line.is_empty() && indent + line.len() + word.len() + 2 > WIDTH {
-            let _ = writeln!(out, "{:indent$}#{}", "", std::mem::take(&mut line));
-        }
-        let _ = write!(line, " {word}");
+    let text = printable(text);
+    let words = Vec::from_iter(text.split(' ').filter(|word| !word.is_empty()));
+    if words.is_empty() {
+        return;
     }
-    if !line.is_empty() {
-        let _ = writeln!(out, "{:indent$}#{line}", "");
-    }
+    let margin = format!("{:indent$}# ", "");
+    let options = textwrap::Options::new(WIDTH)
+        .initial_indent(&margin)
+        .subsequent_indent(&margin)
+        .break_words(false)
+        .word_splitter(textwrap::WordSplitter::NoHyphenation);
+    let _ = writeln!(out, "{}", textwrap::fill(&words.join(" "), options));
 }
 
 /// Escapes the characters that end a line in YAML, are not allowed in it, or change the direction of text.

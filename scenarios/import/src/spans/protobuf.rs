@@ -105,7 +105,8 @@ pub(crate) fn read(
 ) -> Result<(), ImportError> {
     let is_bare = head.first() == Some(&RESOURCE_SPANS);
     if !is_bare && head.get(4) != Some(&RESOURCE_SPANS) && head.get(4..8) != Some(&zstd::MAGIC) {
-        return Err(ImportError::in_file(file, "this is binary data, but not OTLP as protobuf"));
+        let reason = "this is binary data, but not OTLP as protobuf; if it is UTF-16 text, save it as UTF-8";
+        return Err(ImportError::in_file(file, reason));
     }
     let (mut source, mut bytes, first) = (BufReader::new(source), Vec::new(), spans.all.len());
     let (mut torn, mut first_error) = (0, None);

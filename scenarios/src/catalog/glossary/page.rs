@@ -52,21 +52,14 @@ fn entry(term: &Term) -> String {
 
 /// Breaks `text` into lines. A line begins only with a letter, because Markdown reads `+` or `>` there as markup.
 fn wrapped(text: &str) -> String {
-    let mut pieces: Vec<String> = Vec::new();
-    for word in text.split_whitespace() {
-        match pieces.last_mut() {
-            Some(piece) if !word.starts_with(char::is_alphabetic) => *piece += &format!(" {word}"),
-            _ => pieces.push(word.to_string()),
-        }
+    const NO_BREAK: &str = "\u{a0}";
+    let mut words = text.split_whitespace();
+    let mut joined = words.next().unwrap_or_default().to_string();
+    for word in words {
+        joined += if word.starts_with(char::is_alphabetic) { " " } else { NO_BREAK };
+        joined += word;
     }
-    let mut lines: Vec<String> = Vec::new();
-    for piece in pieces {
-        match lines.last_mut() {
-            Some(line) if line.chars().count() + piece.chars().count() < WIDTH => {
-                *line += &format!(" {piece}")
-            }
-            _ => lines.push(piece),
-        }
-    }
-    lines.join("\n")
+    let options =
+        textwrap::Options::new(WIDTH).break_words(false).word_splitter(textwrap::WordSplitter::NoHyphenation);
+    textwrap::fill(&joined, options).replace(NO_BREAK, " ")
 }

@@ -23,7 +23,7 @@ impl<B: Bytes, U> Disk<B, U> {
         self.compare(ALL_FILES)?;
         self.abandon_syncs();
         let seed = if let PowerLoss::Torn(seed) = loss { Some(seed) } else { None };
-        seed.into_iter().for_each(|seed| self.tear_journal(Random(seed)));
+        seed.into_iter().for_each(|seed| self.tear_journal(Random::new(seed)));
         let (journal, syncs) = (std::mem::take(&mut self.journal), std::mem::take(&mut self.unfinished));
         let cause = |covers: &dyn Fn(&Sync) -> bool| {
             syncs.iter().rfind(|(sync, _)| covers(sync)).map(|(_, cause)| *cause)

@@ -86,7 +86,7 @@ impl<B: Bytes> File<B> {
 
     /// Draws a moment before the first lost resize. The last append before it may be cut short at a sector.
     fn tear(&self, seed: u64, has_gaps: bool) -> Tear {
-        let mut random = Random(seed ^ Random(self.salt).next());
+        let mut random = Random::new(seed ^ Random::new(self.salt).next());
         let limit = self.resizes.first().map_or(u64::MAX, |resize| resize.number);
         let mut ends: BTreeMap<u64, u64> = BTreeMap::new();
         for change in self.pages.values().flatten() {
@@ -113,6 +113,6 @@ impl<B: Bytes> File<B> {
 impl Tear {
     fn keeps(&self, offset: u64) -> bool {
         let sector = offset / SECTOR_BYTES;
-        sector >= self.ordered_from || Random(self.key ^ sector).next() >= self.share
+        sector >= self.ordered_from || Random::new(self.key ^ sector).next() >= self.share
     }
 }

@@ -31,7 +31,7 @@ impl Twin {
 
 /// Runs a random program. It fails syncs, or syncs ranges, only if `is_hostile`.
 fn run(file_system: FileSystem, seed: u64, is_hostile: bool) -> (Bench, Twin) {
-    let (mut random, mut bench) = (Random(seed), Bench::new(file_system, 5000));
+    let (mut random, mut bench) = (Random::new(seed), Bench::new(file_system, 5000));
     let mut twin = Twin { disk: bench.bytes(), dirty: BTreeSet::new(), resizes: Vec::new() };
     let mut tickets = Vec::new();
     for byte in 1..=random.below(16) as u8 {
@@ -168,7 +168,7 @@ fn change(tree: &mut Tree, path: PathBuf, to: Option<PathBuf>, new: FileId) -> O
 #[test]
 fn any_changes_of_names_that_posix_loses_can_be_taken_back() {
     for seed in 0..1000 {
-        let (mut random, mut tree) = (Random(seed), Tree::from([("/".into(), FileId(0))]));
+        let (mut random, mut tree) = (Random::new(seed), Tree::from([("/".into(), FileId(0))]));
         let mut disk: Disk<Memory, Undo> = Disk::default();
         disk.file_system = FileSystem::Posix;
         for step in 1..40 {

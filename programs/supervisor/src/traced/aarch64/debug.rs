@@ -1,15 +1,15 @@
 //! Breakpoints, and the registers as gdb and core files have them.
 
 use gdbstub_arch::aarch64::reg::AArch64CoreRegs;
-use nix::libc;
 use nix::sys::ptrace;
+use object::elf;
 
 use super::Registers;
 use crate::traced::tracee::{Result, Tracee, gone};
 
 pub(in crate::traced) type Architecture = gdbstub_arch::aarch64::AArch64;
 
-pub(in crate::traced) const MACHINE: u16 = libc::EM_AARCH64;
+pub(in crate::traced) const MACHINE: elf::Machine = elf::EM_AARCH64;
 /// `brk #0`
 pub(in crate::traced) const BREAKPOINT: &[u8] = &0xd420_0000_u32.to_le_bytes();
 

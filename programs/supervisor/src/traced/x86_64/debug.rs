@@ -1,15 +1,15 @@
 //! Breakpoints, and the registers as gdb and core files have them.
 
 use gdbstub_arch::x86::reg::{X86_64CoreRegs, X86SegmentRegs};
-use nix::libc;
 use nix::sys::ptrace;
+use object::elf;
 
 use super::Registers;
 use crate::traced::tracee::{Result, Tracee, gone};
 
 pub(in crate::traced) type Architecture = gdbstub_arch::x86::X86_64_SSE;
 
-pub(in crate::traced) const MACHINE: u16 = libc::EM_X86_64;
+pub(in crate::traced) const MACHINE: elf::Machine = elf::EM_X86_64;
 /// `int3`
 pub(in crate::traced) const BREAKPOINT: &[u8] = &[0xcc];
 
