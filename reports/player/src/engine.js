@@ -6,6 +6,8 @@ import { bytesOf } from './unpack.js';
 const WORKERS_MAX = 8;
 /** The most requests to a server at the same time. A browser opens six connections, and a stop needs one. */
 const REQUESTS_MAX = 4;
+/** The page unpacks this many bytes of the engine at a time, and handles its events in between. */
+const SLICE_BYTES = 32_768;
 
 /** Sends a request to an instance of the engine and returns its reply, as text. */
 export function ask({ memory, request_buffer: room, handle, reply_buffer: place, reply_length: length }, request) {
@@ -132,8 +134,14 @@ const lessonWindow = () => (frameElement ? parent : window);
 async function compile(load) {
   // The scripts that build and test the engine import this module where no package is installed.
   const { XzReadableStream } = await import('xz-decompress');
-  const packed = new Blob([bytesOf(await load())]).stream();
-  return WebAssembly.compile(await new Response(new XzReadableStream(packed)).arrayBuffer());
+  const packed = new Blob([bytesOf(await load())]);
+  let at = 0;
+  const pull = async (controller) => {
+    controller.enqueue(new Uint8Array(await packed.slice(at, at + SLICE_BYTES).arrayBuffer()));
+    at += SLICE_BYTES;
+    if (at >= packed.size) controller.close();
+  };
+  return WebAssembly.compile(await new Response(new XzReadableStream(new ReadableStream({ pull }))).arrayBuffer());
 }
 
 class WasmEngine extends Engine {
