@@ -61,12 +61,6 @@ pub(crate) enum Clue {
     Stray(String),
 }
 
-/// Cuts a program's text to a length that a diagnosis or a log can show.
-#[must_use]
-pub fn shortened(text: &str, max_chars: usize) -> String {
-    text.char_indices().nth(max_chars).map_or_else(|| text.into(), |(end, _)| format!("{}…", &text[..end]))
-}
-
 impl Diagnosis {
     /// Returns the violation of node `name`. Its detail has one sentence, and then lines of evidence and advice. A
     /// campaign stores the sentence, so that quotes no log if secrets are in use.
@@ -82,19 +76,21 @@ impl Diagnosis {
         let mut detail = format!("at {:.3} s, {name} {}", at.as_secs_f64(), secrets::masked(&what));
         if let Some(message) = exception.filter(|_| property == CRASH && !secrets::are_in_use()) {
             // Writing to a string does not fail.
-            _ = write!(detail, " ({})", shortened(message, QUOTE_MAX));
+            _ = write!(detail, " ({})", files::shortened(message, QUOTE_MAX));
         }
         advice.iter().for_each(|line| _ = write!(detail, "\n{line}"));
         if !last_input.is_empty() {
             let _ = write!(
                 detail,
                 "\nIts last input was:\n  {}",
-                shortened(&secrets::masked(last_input), QUOTE_MAX)
+                files::shortened(&secrets::masked(last_input), QUOTE_MAX)
             );
         }
         if !last_errors.is_empty() {
             detail.push_str("\nIts standard error ends with:");
-            last_errors.iter().for_each(|line| _ = write!(detail, "\n  {}", shortened(line, QUOTE_MAX)));
+            last_errors
+                .iter()
+                .for_each(|line| _ = write!(detail, "\n  {}", files::shortened(line, QUOTE_MAX)));
         }
         Violation { at, node, property: property.into(), detail }
     }
@@ -102,7 +98,7 @@ impl Diagnosis {
     /// Returns the diagnosis' name, what the node did, and further lines.
     fn words(&self, limits: &ProgramLimits) -> (&'static str, String, Vec<String>) {
         let [_, bad_message, bad_reply, no_setup, report] = BUGS;
-        let quote = |line: &str| format!("  {}", shortened(&secrets::masked(line), QUOTE_MAX));
+        let quote = |line: &str| format!("  {}", files::shortened(&secrets::masked(line), QUOTE_MAX));
         match self {
             Diagnosis::CannotStart(reason) => ("cannot start", format!("cannot start: {reason}"), Vec::new()),
             Diagnosis::Ended(end) => ended(end, limits),

@@ -35,7 +35,6 @@ pub use crate::{
         RECOVERY, SetFull, UniqueIds, ask,
     },
     config::Program,
-    diagnosis::shortened,
     host::SETUP_TIMEOUT,
     message::intern,
     topology::BroadcastTopology,

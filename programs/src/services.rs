@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use serde_json::{Value as Json, json};
 use sim_core::Rng;
 
-use crate::diagnosis::shortened;
 use crate::message::{Body, type_of};
 use crate::workload::errors;
 
@@ -93,7 +92,7 @@ impl Services {
         };
         let (latest, reply) = (latest.cloned(), self.handle(service, caller, request, rng));
         let stale = latest.filter(|latest| apply(request, Some(latest)).0 != reply);
-        let mut remark = stale.map(|latest| Remark::Stale(shortened(&latest.to_string(), 60)));
+        let mut remark = stale.map(|latest| Remark::Stale(files::shortened(&latest.to_string(), 60)));
         let readers = self.readers.entry((service, key)).or_default();
         if type_of(request) == "read" {
             readers.insert(caller.into(), None);

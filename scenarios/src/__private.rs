@@ -49,7 +49,7 @@ pub use crate::exports::spans::Traces;
 pub use crate::exports::{ColumnNames, Format, INTERVALS_MAX, SampledFormat, min_step, snake_case};
 pub use crate::format::build_id::command_name;
 pub use crate::format::capsule::{CAPSULE, Capsule};
-pub use crate::format::escape::{escaped_json, file_argument, panic_message, quoted, shortened, visible};
+pub use crate::format::escape::{escaped_json, file_argument, panic_message, quoted, visible};
 pub use crate::format::header_comment::{Action, Header, Suggestion};
 pub use crate::format::homework::student_key;
 pub use crate::format::input::STDIN;

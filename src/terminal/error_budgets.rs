@@ -45,7 +45,10 @@ fn format_budget(objective: &Objective, outcome: &Outcome) -> String {
     }
     let mut text = match objective.periods.iter().filter(|(_, spent)| *spent > 1.0).count() {
         _ if objective.periods.is_empty() => {
-            format!("\nerror budget of {period} spent {}: {share} within {within}\n", percent(budget.spent))
+            format!(
+                "\nerror budget of {period} spent {}: {share} within {within}\n",
+                format_spent(budget.spent)
+            )
         }
         over => format!(
             "\nerror budgets of {} periods of {period}, {over} of them overspent: {share} within {within}\n  in parts of one budget:\n",
@@ -55,12 +58,12 @@ fn format_budget(objective: &Objective, outcome: &Outcome) -> String {
     let table = || Table::new(2, &[Right(6), Left(0)]);
     let mut by_cause = table();
     for cause in causes.iter().take(CAUSES_SHOWN) {
-        by_cause.row([percent(cause.spent), format_cause(cause, &at)]);
+        by_cause.row([format_spent(cause.spent), format_cause(cause, &at)]);
     }
     let rest = causes.iter().skip(CAUSES_SHOWN);
     if rest.len() > 0 {
         let (count, spent) = (rest.len(), rest.map(|cause| cause.spent).sum());
-        by_cause.row([percent(spent), format!("{count} other causes")]);
+        by_cause.row([format_spent(spent), format!("{count} other causes")]);
     }
     text.push_str(&by_cause.render());
     // Writing to a string does not fail.
@@ -73,12 +76,13 @@ fn format_budget(objective: &Objective, outcome: &Outcome) -> String {
     );
     let mut by_period = table();
     for (from, spent) in &objective.periods {
-        by_period.row([percent(*spent), format!("of its budget spent by the period from {} on", at(*from))]);
+        by_period
+            .row([format_spent(*spent), format!("of its budget spent by the period from {} on", at(*from))]);
     }
     text + &by_period.render()
 }
 
-fn percent(share: f64) -> String {
+fn format_spent(share: f64) -> String {
     percent_fixed(share, if 100.0 * share >= 9.95 || share == 0.0 { 0 } else { 2 })
 }
 
@@ -112,13 +116,13 @@ fn sparkline(stretches: &[BurnWindow]) -> String {
 mod tests {
     use checks::__private::BurnWindow;
 
-    use super::{percent, sparkline};
+    use super::{format_spent, sparkline};
 
     #[test]
     fn a_curve_has_a_mark_for_each_doubling() {
         let stretches =
             [0.0, 0.5, 1.5, 2.0, 5.0, 1_000.0].map(|burn| BurnWindow { burn, ..BurnWindow::default() });
         assert_eq!(sparkline(&stretches), "·▁▂▃▄█");
-        assert_eq!([0.0, 0.0123, 0.43].map(percent), ["0%", "1.23%", "43%"]);
+        assert_eq!([0.0, 0.0123, 0.43].map(format_spent), ["0%", "1.23%", "43%"]);
     }
 }

@@ -1,6 +1,6 @@
 //! Renders messages as a text sequence diagram: a column for each node and client, with time running downward.
 
-use scenarios::__private::{shortened, visible};
+use scenarios::__private::visible;
 use sim_core::__private::TraceLine;
 
 /// Maximum number of columns. With more participants, no diagram is drawn.
@@ -80,7 +80,7 @@ pub fn diagram(lines: &[TraceLine]) -> Option<String> {
             what => format!("{what} {}", line.text),
         };
         let label = visible(label.trim());
-        let label = shortened(&label, LABEL_MAX);
+        let label = files::shortened(&label, LABEL_MAX);
         text.push_str(&format!("{:>12.6}  {lanes}{label}\n", line.at.as_secs_f64()));
     }
     Some(text)

@@ -145,7 +145,7 @@ fn describe(error: &Error, source: &str) -> String {
         .detail()
         .map_or_else(|| error.kind().to_string(), |detail| format!("{}: {detail}", error.kind()));
     let line = error.line().and_then(|number| source.lines().nth(number.checked_sub(1)?));
-    line.map_or(what.clone(), |line| format!("{what}, in `{}`", programs::shortened(line.trim(), 100)))
+    line.map_or(what.clone(), |line| format!("{what}, in `{}`", files::shortened(line.trim(), 100)))
 }
 
 fn dedented(text: &str) -> String {

@@ -19,7 +19,6 @@ use serde::{Deserialize, Serialize};
 use sim_core::__private::{Record, counted};
 use sim_core::{Answer, Call, Describe, Entry, MicroOp, Outcome, Value};
 
-use crate::diagnosis::shortened;
 use crate::workload::kafka;
 pub use answered::{Answered, node_of, slow_start};
 pub use final_reads::{FinalSum, RECOVERY, SetFull};
@@ -143,7 +142,7 @@ fn witness(record: &Record, anomaly: &str, headline: String, entries: Vec<usize>
         }
         let result = entry
             .value()
-            .map(|value| format!(": {}", shortened(&value.to_string(), 200)))
+            .map(|value| format!(": {}", files::shortened(&value.to_string(), 200)))
             .unwrap_or_default();
         format!(
             "At {:.4} s, {node} served {}{result}.",

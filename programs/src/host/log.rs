@@ -8,7 +8,7 @@ use std::{fs, mem};
 use sim_core::{SimDuration, Time};
 
 use super::{Ctx, Timer};
-use crate::diagnosis::{Diagnosis, shortened};
+use crate::diagnosis::Diagnosis;
 use crate::exception::ExceptionReader;
 use crate::secrets;
 use crate::signs::{Sign, is_of_traceback, report_of};
@@ -63,7 +63,7 @@ impl Log {
 
     pub(super) fn push(&mut self, line: &str, ctx: Ctx<'_, '_>) {
         let raw = line.trim_end();
-        let line = shortened(&secrets::masked(raw), LINE_MAX);
+        let line = files::shortened(&secrets::masked(raw), LINE_MAX);
         if let Some((_, lines)) = &mut self.report {
             lines.extend((lines.len() < REPORT_LINES).then(|| line.clone()));
         } else if let Some(tool) = report_of(raw) {

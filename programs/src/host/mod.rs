@@ -12,7 +12,7 @@ use serde_json::{Value as Json, json};
 use sim_core::{Context, Peer, Reply, Request, RequestId, SimDuration, Time, Violation};
 use supervisor::{Clocks, End, Process};
 
-use crate::diagnosis::{Diagnosis, shortened};
+use crate::diagnosis::Diagnosis;
 use crate::inspection::{self, Subject};
 use crate::message::{Envelope, Message, intern, type_of};
 use crate::session::{Address, Pending, Session};
@@ -254,10 +254,10 @@ impl Host {
         let envelope = Envelope::parse(line).map_err(bad)?;
         let address = |field: &str, name: &str| {
             self.session.address(name).ok_or_else(|| {
-                let nodes = shortened(&self.session.names.join(", "), 60);
+                let nodes = files::shortened(&self.session.names.join(", "), 60);
                 bad(format!(
                     "has the unknown \"{field}\" {}; the nodes are {nodes}",
-                    json!(shortened(&secrets::masked(name), 40))
+                    json!(files::shortened(&secrets::masked(name), 40))
                 ))
             })
         };

@@ -12,7 +12,6 @@ use std::sync::{LazyLock, PoisonError, RwLock, RwLockReadGuard};
 
 use sim_core::__private::log_matches;
 
-use crate::diagnosis::shortened;
 use mask::Mask;
 
 pub use forms::{is_distinctive, is_in_argument, is_plain};
@@ -130,7 +129,7 @@ pub fn await_logs<'p>(patterns: impl Iterator<Item = &'p str>) {
 /// an awaited pattern, or there are no logs, the pattern itself is logged.
 #[must_use]
 pub fn loggable(line: &str, chars_max: usize) -> Option<String> {
-    let raw = shortened(line, chars_max);
+    let raw = files::shortened(line, chars_max);
     if !are_in_use() {
         return Some(raw);
     }
@@ -145,8 +144,9 @@ pub fn loggable(line: &str, chars_max: usize) -> Option<String> {
             erase(&mut bytes);
             String::from_utf8_lossy(&bytes).into_owned()
         });
-        let shown =
-            std::iter::once_with(|| masked(line)).chain(nameless).map(|shown| shortened(&shown, chars_max));
+        let shown = std::iter::once_with(|| masked(line))
+            .chain(nameless)
+            .map(|shown| files::shortened(&shown, chars_max));
         let mut choices =
             shown.flat_map(|shown| [shown.clone(), format!("{shown} … {}", patterns.join(" … "))]);
         let faithful = shows_logs().then(|| choices.find(|line| matched(line) == patterns)).flatten();

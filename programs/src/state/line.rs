@@ -3,8 +3,6 @@
 use serde_json::{Map, Value as Json};
 use sim_core::__private::nearest;
 
-use crate::diagnosis::shortened;
-
 /// Precedes the JSON object. A logger may put its own text before it.
 pub(crate) const MARKER: &str = "@squall";
 
@@ -199,7 +197,7 @@ fn normalised(value: Json) -> Json {
 
 /// Formats a value for a message.
 pub(super) fn quoted(value: &Json) -> String {
-    shortened(&crate::secrets::masked(&value.to_string()), 160)
+    files::shortened(&crate::secrets::masked(&value.to_string()), 160)
 }
 
 fn whole_number(value: &Json) -> Option<u64> {

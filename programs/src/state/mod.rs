@@ -14,7 +14,6 @@ use models::__private::external::FAILED;
 use serde_json::Value as Json;
 use sim_core::__private::Record;
 
-use crate::diagnosis::shortened;
 use crate::message::intern;
 use crate::secrets;
 use line::{Checked, Line, quoted};
@@ -349,7 +348,7 @@ impl Reports {
             self.assertions += 1;
             if !holds {
                 let property =
-                    intern(&format!("{ASSERTION}{}", shortened(&secrets::masked_result(&name), 160)));
+                    intern(&format!("{ASSERTION}{}", files::shortened(&secrets::masked_result(&name), 160)));
                 Breach::unless(self.ignores(property), property, || {
                     format!("fails its assertion {}", quoted(&name.into()))
                 })?;

@@ -7,7 +7,6 @@ use sim_core::LogEntry;
 
 use super::ReportedState;
 use super::line::Checked;
-use crate::diagnosis::shortened;
 use crate::secrets;
 
 /// Maximum number of characters in a cell of the grid of logs.
@@ -51,7 +50,7 @@ impl ReportedState {
                     Json::Null => NO_OP.into(),
                     command => request(command).unwrap_or_else(|| plain(command)),
                 };
-                view.show(&ReplicatedEntry::new(index, entry.term, shortened(&label, LABEL_MAX)));
+                view.show(&ReplicatedEntry::new(index, entry.term, files::shortened(&label, LABEL_MAX)));
             }
         }
     }

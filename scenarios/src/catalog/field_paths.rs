@@ -180,7 +180,7 @@ impl Walk<'_> {
         let field = FieldPath {
             path: path.to_string(),
             of: describe_type(of),
-            value: shortened(&value),
+            value: files::shortened(&value, VALUE_MAX - 1),
             default: None,
             about: first_sentence(about),
         };
@@ -269,13 +269,6 @@ fn member(of: Shape, name: &Name) -> (Shape, &'static str) {
 
 fn joined(path: &str, name: &str) -> String {
     if path.is_empty() { name.to_string() } else { format!("{path}.{name}") }
-}
-
-fn shortened(value: &str) -> String {
-    if value.chars().count() <= VALUE_MAX {
-        return value.to_string();
-    }
-    format!("{}…", value.chars().take(VALUE_MAX - 1).collect::<String>())
 }
 
 /// Describes a type for users, including its units.

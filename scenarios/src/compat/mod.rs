@@ -244,7 +244,7 @@ pub mod paths {
 }
 
 pub mod plain {
-    pub use crate::format::escape::{escaped_json, file_argument, quoted, shortened, visible};
+    pub use crate::format::escape::{escaped_json, file_argument, quoted, visible};
 }
 
 pub mod presets {

@@ -16,15 +16,6 @@ pub fn visible(text: &str) -> Cow<'_, str> {
     }
 }
 
-/// Truncates `text` to `max_chars` characters and appends an ellipsis if anything was cut.
-#[must_use]
-pub fn shortened(text: &str, max_chars: usize) -> Cow<'_, str> {
-    match text.char_indices().nth(max_chars) {
-        Some((end, _)) => Cow::Owned(format!("{}…", &text[..end])),
-        None => Cow::Borrowed(text),
-    }
-}
-
 /// Escapes terminal control characters in a JSON document without changing its meaning.
 #[must_use]
 pub fn escaped_json(document: &str) -> Cow<'_, str> {

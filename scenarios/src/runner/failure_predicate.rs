@@ -6,7 +6,6 @@ use checks::verdict::Verdict;
 use sim_core::__private::{Change, Record};
 use sim_core::Time;
 
-use crate::format::escape::shortened;
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::format::validated::ValidScenario;
 use crate::format::world_config;
@@ -68,7 +67,7 @@ const LONG_EVENTS: u64 = 50_000;
 
 /// Formats a failed check's result as the title of a generated scenario that reproduces it.
 pub(crate) fn failure_title(check: &CheckResult) -> String {
-    shortened(&format!("{}: {}", check.name, check.detail), TITLE_MAX).into_owned()
+    files::shortened(&format!("{}: {}", check.name, check.detail), TITLE_MAX)
 }
 
 /// Maximum length of a title, in characters.

@@ -12,7 +12,7 @@ use checks::verdict::{Verdict, Witness};
 use sim_core::__private::{Abort, Record, source_line};
 use sim_core::Peer;
 
-use crate::format::escape::{panic_message, shortened};
+use crate::format::escape::panic_message;
 use crate::runner::verdicts::CheckResult;
 
 /// The name of the check that a panic fails. The failure's `anomaly` is the source line, such as `src/main.rs:14`.
@@ -79,7 +79,7 @@ pub(crate) fn catch<T>(work: impl FnOnce() -> T) -> Result<T, Panic> {
         Panic {
             // The location is unknown if the program has taken the hook away, or resumed a panic from elsewhere.
             line: line.unwrap_or_else(|| "unknown line".into()),
-            message: shortened(&message, MESSAGE_MAX).into_owned(),
+            message: files::shortened(&message, MESSAGE_MAX),
         }
     })
 }

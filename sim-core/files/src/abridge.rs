@@ -9,6 +9,12 @@ const LINE_MAX: usize = 1000;
 /// Maximum number of lines in a message before it is truncated.
 const LINES_MAX: usize = 16;
 
+/// Truncates `text` to `max_chars` characters, and appends an ellipsis if anything was cut.
+#[must_use]
+pub fn shortened(text: &str, max_chars: usize) -> String {
+    text.char_indices().nth(max_chars).map_or_else(|| text.into(), |(end, _)| format!("{}…", &text[..end]))
+}
+
 /// Truncates `text` to at most `max` characters by replacing its middle with a count of the omitted characters. `max`
 /// should be at least 80, to leave room for the count.
 #[must_use]
@@ -52,7 +58,12 @@ pub fn abridged_lines(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::{abridged, truncate_middle};
+    use super::{abridged, shortened, truncate_middle};
+
+    #[test]
+    fn only_a_text_that_was_cut_ends_with_an_ellipsis() {
+        assert_eq!([shortened("été", 3), shortened("été", 2)], ["été", "ét…"]);
+    }
 
     #[test]
     fn an_ordinary_message_is_unchanged() {

@@ -16,7 +16,7 @@ mod stream;
 mod table;
 pub mod text;
 
-pub use abridge::{abridged, abridged_lines, truncate_middle};
+pub use abridge::{abridged, abridged_lines, shortened, truncate_middle};
 pub use arrival_times::{ArrivalTimes, parse_arrival_times};
 pub use date::{Timestamp, format_date, parse_timestamp};
 pub use inputs::{is_input, note_input};

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use anyhow::Context as _;
 use reports::__private::PAGE;
-use scenarios::__private::{Judgement, Link, Outcome, Referee, ValidScenario, library, run, shortened};
+use scenarios::__private::{Judgement, Link, Outcome, Referee, ValidScenario, library, run};
 use scenarios::RunOptions;
 use serde_json::{Value, json};
 
@@ -42,7 +42,10 @@ pub fn load(args: &RunArgs) -> Result<(ValidScenario, Option<Attempt>), CliError
     if let Some(puzzle) = &args.puzzle {
         let referee = required_referee(puzzle)?;
         let link = Link::parse(name).ok_or_else(|| {
-            cli_error(format!("--puzzle requires a link from the player, found \"{}\"", shortened(name, 80)))
+            cli_error(format!(
+                "--puzzle requires a link from the player, found \"{}\"",
+                files::shortened(name, 80)
+            ))
         })?;
         let loaded = link.load(Some(referee.scenario()), set)?;
         return Ok((loaded, Some(Attempt { referee: referee.for_link(&link)?, origin: Origin::Link })));

@@ -8,7 +8,6 @@ use std::path::Path;
 use checks::verdict::Verdict;
 use scenarios::__private::{Outcome, ValidScenario, replay, visible};
 use scenarios::programs::__private::{Sign, expects_refusals, node_of};
-use scenarios::programs::shortened;
 use serde::Serialize;
 use sim_core::{SimDuration, Time};
 
@@ -101,7 +100,7 @@ impl Logs {
             what,
             node: node.into(),
             at_ns: start.0,
-            lines: lines.map(|(_, line)| shortened(line, EXCERPT.1)).collect(),
+            lines: lines.map(|(_, line)| files::shortened(line, EXCERPT.1)).collect(),
         })
     }
 

@@ -55,31 +55,31 @@ pub fn operation(record: &Record, index: usize, sought: Option<&Value>) -> Findi
 
 /// Returns an operation's client, the client's name, and the call.
 fn parts(record: &Record, Entry { process, operation, .. }: &Entry) -> (Option<Peer>, String, String) {
-    let call = shortened(&match (&operation.call, workload_call(&operation.call)) {
-        (call, _) if record.methods.name_of(call).is_some() => record.methods.describe(operation),
-        (Call::Invoke { method: 0, payload }, None) => format!("request {payload}"),
-        (_, named) => named.unwrap_or_else(|| operation.to_string()),
-    });
+    let call = files::shortened(
+        &match (&operation.call, workload_call(&operation.call)) {
+            (call, _) if record.methods.name_of(call).is_some() => record.methods.describe(operation),
+            (Call::Invoke { method: 0, payload }, None) => format!("request {payload}"),
+            (_, named) => named.unwrap_or_else(|| operation.to_string()),
+        },
+        QUOTED_MAX,
+    );
     let peer = process.checked_rem(record.clients.len() as u32).map(Peer::client);
     (peer, KeyNames::of_run(record.clients.len()).process_label(*process), call)
 }
 
 fn result(call: &Call, answer: &Answer, sought: Option<&Value>) -> Option<String> {
     match answer {
-        Answer::Txn(steps) => {
-            Some(shortened(&steps.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")))
-        }
+        Answer::Txn(steps) => Some(files::shortened(
+            &steps.iter().map(ToString::to_string).collect::<Vec<_>>().join(" "),
+            QUOTED_MAX,
+        )),
         Answer::Value(Value::Nil) if !call.is_read_only() && !matches!(call, Call::Dequeue | Call::Pop) => {
             None
         }
         Answer::Value(value) => {
             let text = value.to_string();
             let summary = sought.filter(|_| text.len() > QUOTED_MAX).and_then(|sought| value.summary(sought));
-            summary.or_else(|| Some(shortened(&text)))
+            summary.or_else(|| Some(files::shortened(&text, QUOTED_MAX)))
         }
     }
-}
-
-fn shortened(text: &str) -> String {
-    text.char_indices().nth(QUOTED_MAX).map_or_else(|| text.into(), |(end, _)| format!("{}…", &text[..end]))
 }

@@ -22,10 +22,8 @@ use crate::verdict::{Verdict, fail, nothing_to_check, unknown};
 pub use crate::verdict::DetailedVerdict;
 pub use recovery::recovers;
 
-/// Formats a share as a percentage with up to four decimals.
-fn percent(share: f64) -> String {
-    percent_trimmed(share, 4)
-}
+/// The most decimals of a percentage in a verdict.
+const DECIMALS_MAX: usize = 4;
 
 /// Returns the verdict of a check whose result depends on how unfinished work ends.
 fn depends_on_unfinished(line: &str) -> DetailedVerdict {
@@ -59,16 +57,16 @@ fn check_success_rate(
         Some(share) if share >= min_share => {
             let line = format!(
                 "{} of operations{when} succeeded (required: {})",
-                percent(share),
-                percent(min_share)
+                percent_trimmed(share, DECIMALS_MAX),
+                percent_trimmed(min_share, DECIMALS_MAX)
             );
             with_in_flight(record, line, min_share, among)
         }
         Some(share) => {
             let headline = format!(
                 "only {} of operations{when} succeeded (required: {})",
-                percent(share),
-                percent(min_share)
+                percent_trimmed(share, DECIMALS_MAX),
+                percent_trimmed(min_share, DECIMALS_MAX)
             );
             fail(name, headline + &start_up_hint(record), densest_not_ok(record, among))
         }
@@ -148,7 +146,10 @@ pub fn latency(record: &Record, share: f64, bound: SimDuration) -> DetailedVerdi
     match percentile(Outlook::AsSeen).filter(|_| entries.iter().any(Entry::is_ok)) {
         None => unknown(nothing_to_check("no operation succeeded")),
         Some(at) if at <= bound => {
-            let line = format!("{} of operations took up to {at} (limit: {bound})", percent(share));
+            let line = format!(
+                "{} of operations took up to {at} (limit: {bound})",
+                percent_trimmed(share, DECIMALS_MAX)
+            );
             if percentile(Outlook::DoneLate) <= Some(bound) {
                 (Verdict::Pass, line)
             } else {
@@ -156,7 +157,10 @@ pub fn latency(record: &Record, share: f64, bound: SimDuration) -> DetailedVerdi
             }
         }
         Some(at) => {
-            let headline = format!("{} of operations took up to {at} (limit: {bound})", percent(share));
+            let headline = format!(
+                "{} of operations took up to {at} (limit: {bound})",
+                percent_trimmed(share, DECIMALS_MAX)
+            );
             let slow = record
                 .history
                 .entries

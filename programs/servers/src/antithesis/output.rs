@@ -1,7 +1,6 @@
 //! Reads the JSON that the SDKs write, one message in each line.
 
 use programs::__private::secrets;
-use programs::shortened;
 use serde::Deserialize;
 use serde_json::{Map, Value as Json};
 
@@ -57,7 +56,7 @@ impl Assertion {
     }
 
     pub(crate) fn message(&self) -> String {
-        shortened(&secrets::masked(&self.message.replace(char::is_control, " ")), MESSAGE_CHARS_MAX)
+        files::shortened(&secrets::masked(&self.message.replace(char::is_control, " ")), MESSAGE_CHARS_MAX)
     }
 
     pub(crate) fn is_violated(&self) -> bool {
@@ -121,7 +120,8 @@ fn message(mut fields: Map<String, Json>) -> serde_json::Result<Message> {
 }
 
 fn malformed(error: &serde_json::Error, line: &str) -> Message {
-    let line = shortened(&secrets::masked(&line.trim().replace(char::is_control, " ")), QUOTE_CHARS_MAX);
+    let line =
+        files::shortened(&secrets::masked(&line.trim().replace(char::is_control, " ")), QUOTE_CHARS_MAX);
     Message::Malformed(format!("{}, in `{line}`", secrets::masked(&error.to_string())))
 }
 

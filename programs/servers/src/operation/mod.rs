@@ -85,7 +85,7 @@ impl Function {
 /// Returns the answer to a call that succeeded with `result`, or what the result should have been.
 pub(crate) fn answer(call: &Call, workload: ServerWorkload, result: &Json) -> Result<Answer, String> {
     let wrong = |wanted: &str| {
-        format!("the result must be {wanted}, but is {}", programs::shortened(&result.to_string(), 100))
+        format!("the result must be {wanted}, but is {}", files::shortened(&result.to_string(), 100))
     };
     let list = |json: &Json| match json {
         Json::Null => Some(Value::List(Vec::new())),

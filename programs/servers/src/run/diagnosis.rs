@@ -4,7 +4,6 @@ use std::io;
 
 use programs::__private::secrets;
 use programs::__private::{Breach, CRASH, report_of};
-use programs::shortened;
 use sim_core::{Peer, Time, Violation};
 use supervisor::End;
 
@@ -59,8 +58,8 @@ impl Diagnosis {
         };
         // A campaign stores the headline, so that quotes no log if secrets are in use.
         let reason = process.last_output.reason().filter(|_| name == CRASH && !secrets::are_in_use());
-        let reason =
-            reason.map_or_else(String::new, |line| format!(" ({})", shortened(line.trim(), QUOTE_MAX)));
+        let reason = reason
+            .map_or_else(String::new, |line| format!(" ({})", files::shortened(line.trim(), QUOTE_MAX)));
         Diagnosis::new(name, format!("{} {what}{reason}", process.name)).with_log(process)
     }
 
@@ -71,7 +70,7 @@ impl Diagnosis {
         let lines = lines[first..]
             .iter()
             .take(REPORT_LINES)
-            .map(|line| format!("  {}", shortened(&shown(line), QUOTE_MAX)))
+            .map(|line| format!("  {}", files::shortened(&shown(line), QUOTE_MAX)))
             .collect();
         Some(Diagnosis {
             lines,
@@ -81,7 +80,8 @@ impl Diagnosis {
 
     /// Describes a state line that ends the run.
     pub(super) fn of_state(program: &str, breach: &Breach, line: &str) -> Diagnosis {
-        let lines = [format!("  {}", shortened(line, QUOTE_MAX))].into_iter().chain(breach.rule()).collect();
+        let lines =
+            [format!("  {}", files::shortened(line, QUOTE_MAX))].into_iter().chain(breach.rule()).collect();
         Diagnosis {
             lines,
             entry: breach.entry,
@@ -115,7 +115,7 @@ impl Diagnosis {
         }
         self.remedy = self.remedy.or_else(|| remedies::for_output(excerpt));
         self.lines.extend((!excerpt.is_empty()).then(|| "Its output ends with:".into()));
-        self.lines.extend(excerpt.iter().map(|line| format!("  {}", shortened(line, QUOTE_MAX))));
+        self.lines.extend(excerpt.iter().map(|line| format!("  {}", files::shortened(line, QUOTE_MAX))));
         self
     }
 

@@ -5,7 +5,6 @@ use std::net::Ipv4Addr;
 
 use programs::__private::inspection::{self, Subject};
 use programs::__private::{secrets, take_log_lines};
-use programs::shortened;
 use supervisor::{Clocks, End, Machine, Process, Stalled};
 
 use super::Ctx;
@@ -42,7 +41,7 @@ pub(super) struct Output {
 
 /// Returns a line of a program for a log or a message.
 pub(super) fn shown(line: &str) -> String {
-    shortened(&secrets::masked(line), LINE_CHARS_MAX)
+    files::shortened(&secrets::masked(line), LINE_CHARS_MAX)
 }
 
 /// Logs a line that has a program's text.

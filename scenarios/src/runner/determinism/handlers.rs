@@ -8,7 +8,6 @@ use sim_core::__private::{
 };
 use sim_core::{Fingerprint, Observer, Peer, Time, Violation};
 
-use crate::format::escape::shortened;
 use crate::runner::panics::Panic;
 
 /// Maximum number of characters that a report shows per input or effect.
@@ -104,7 +103,7 @@ impl Observer<AnyNode> for HandlerLog {
             let digest = digest(effect);
             call.digest = content_hash(&(call.digest, digest));
             if let Some(text) = &mut call.text {
-                text.effects.push((digest, shortened(&described(effect), TEXT_MAX).into_owned()));
+                text.effects.push((digest, files::shortened(&described(effect), TEXT_MAX)));
             }
         }
         ControlFlow::Continue(())
@@ -135,7 +134,7 @@ fn input(work: &NodeInput<AnyNode>) -> String {
         NodeInput::Synced(sync, result) => format!("{sync:?}, {result:?}"),
         _ => String::new(),
     };
-    shortened(&text, TEXT_MAX).into_owned()
+    files::shortened(&text, TEXT_MAX)
 }
 
 fn digest(effect: &Effect<AnyMessage, AnyTimer>) -> u64 {

@@ -3,7 +3,7 @@
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
-use scenarios::__private::{Judgement, Link, Referee, shortened, student_key};
+use scenarios::__private::{Judgement, Link, Referee, student_key};
 use sim_core::SimDuration;
 use unicode_normalization::UnicodeNormalization as _;
 
@@ -92,7 +92,7 @@ fn key(name: &str) -> String {
 fn duplicates(what: &str, others: &[&Mark]) -> Option<String> {
     let name = |mark: &&Mark| match mark.student.as_str() {
         "" => format!("line {}", mark.line),
-        student => format!("line {} ({})", mark.line, shortened(student, 40)),
+        student => format!("line {} ({})", mark.line, files::shortened(student, 40)),
     };
     let mut named: Vec<String> = others.iter().take(NAMED_MAX).map(name).collect();
     if others.len() > NAMED_MAX {
@@ -121,8 +121,11 @@ fn status(student: &str, judgement: &Judgement) -> (Status, Option<String>) {
         // A link with a decomposed name is of another variant than the player gives that name.
         Some(other) if student_key(other) != key(student) => {
             let variant = judgement.variant.as_ref().map(|own| format!(", who has variant {}", own.number));
-            let note =
-                format!("The link is that of \"{}\"{}.", shortened(other, 40), variant.unwrap_or_default());
+            let note = format!(
+                "The link is that of \"{}\"{}.",
+                files::shortened(other, 40),
+                variant.unwrap_or_default()
+            );
             (Status::OtherName, Some(note))
         }
         _ if !judgement.solved => (Status::NotSolved, None),

@@ -1,7 +1,6 @@
 //! Formats marks as a table for a terminal, as CSV and as JSON.
 
 use checks::__private::cell;
-use scenarios::__private::shortened;
 use serde_json::{Value, json};
 use sim_core::__private::counted;
 
@@ -16,7 +15,7 @@ const SHORT_COLUMNS: usize = 7;
 /// Returns an error's message without the excerpt that follows it.
 pub fn first_line(error: &str) -> String {
     let line = error.lines().next().unwrap_or_default().trim_start_matches("error: ");
-    format!("Cannot run: {}.", shortened(line.trim_end_matches('.'), 200))
+    format!("Cannot run: {}.", files::shortened(line.trim_end_matches('.'), 200))
 }
 
 fn cells(mark: &Mark) -> [String; 9] {
@@ -37,7 +36,7 @@ fn cells(mark: &Mark) -> [String; 9] {
         run.map(|own| own.moves_used.to_string()),
         prediction.map(|own| own.word().into()),
         prediction.and_then(|own| own.given.clone()),
-        Some(mark.notes.iter().map(|note| shortened(note, 300)).collect::<Vec<_>>().join(" ")),
+        Some(mark.notes.iter().map(|note| files::shortened(note, 300)).collect::<Vec<_>>().join(" ")),
     ]
     .map(|text| text.unwrap_or_default().replace(['\n', '\r', '\t'], " "))
 }
@@ -50,7 +49,7 @@ pub fn text(marks: &[Mark]) -> String {
     let (mut table, mut notes) = (Table::new(0, &[Column::Right(0), Column::Left(0)]), String::new());
     table.row(&TITLES[..SHORT_COLUMNS]);
     for cells in marks.iter().map(cells) {
-        table.row(cells[..SHORT_COLUMNS].iter().map(|cell| shortened(cell, 40)));
+        table.row(cells[..SHORT_COLUMNS].iter().map(|cell| files::shortened(cell, 40)));
         let [line, .., note] = &cells;
         if !note.is_empty() {
             notes += &format!("line {line}: {note}\n");

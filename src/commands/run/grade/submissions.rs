@@ -1,7 +1,7 @@
 //! Reads names and links from a text file or a spreadsheet's export. Every row that is not empty becomes a submission
 //! or a note.
 
-use scenarios::__private::{Link, shortened, student_key};
+use scenarios::__private::{Link, student_key};
 
 /// Column separators. Of two that fit equally well, the later one is less likely to be part of a name.
 const SEPARATORS: [char; 4] = [',', '|', ';', '\t'];
@@ -54,7 +54,9 @@ pub fn parse(text: &str, name_column: Option<&str>) -> Result<Sheet, String> {
         if row.links.is_empty()
             && (is_heading || ["# ", "sep=", "```"].iter().any(|start| text.starts_with(start)))
         {
-            sheet.notes.push(format!("line {line} is a heading or a comment: \"{}\"", shortened(&text, 60)));
+            sheet
+                .notes
+                .push(format!("line {line} is a heading or a comment: \"{}\"", files::shortened(&text, 60)));
             continue;
         }
         let name = column.and_then(|column| row.cells.get(column).cloned()).unwrap_or(text);

@@ -6,7 +6,7 @@
 use sim_core::__private::{Fact, FactKind, RecordedFact, Subject, SubscriptionTerms};
 use sim_core::{SimDuration, Time};
 
-use super::{Trail, counted, nothing, too_short};
+use super::{Trail, inflected, nothing, too_short};
 use crate::consistency::anomalies::LATE_EFFECT;
 use crate::consistency::workloads::consumed::DeliveryGuarantee;
 use crate::intern::Table;
@@ -56,7 +56,7 @@ impl Trail<'_> {
             let is_overdue = |message: &Message| !may_lose && is_due(message) && !message.is_finished();
             let report = |anomaly: &str, what: &str, is_wrong: &dyn Fn(&Message) -> bool| {
                 let first = messages.iter().find(|message| is_wrong(message))?.request;
-                let count = counted(
+                let count = inflected(
                     messages.iter().filter(|message| is_wrong(message)).count(),
                     "message",
                     "messages",
@@ -102,8 +102,8 @@ impl Trail<'_> {
             None if judged == 0 => too_short("message", after),
             None => {
                 let (judged, dead) = (
-                    counted(judged, "delivery", "deliveries"),
-                    counted(dead_letters, "dead letter", "dead letters"),
+                    inflected(judged, "delivery", "deliveries"),
+                    inflected(dead_letters, "dead letter", "dead letters"),
                 );
                 pass(format!("the guarantee held for {judged}, with {dead}"))
             }

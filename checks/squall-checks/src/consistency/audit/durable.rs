@@ -6,7 +6,7 @@
 use sim_core::__private::{Fact, FactKind, Subject};
 use sim_core::{SimDuration, Time};
 
-use super::{Operation, Trail, counted, late, nothing, too_short};
+use super::{Operation, Trail, inflected, late, nothing, too_short};
 use crate::intern::Table;
 use crate::verdict::{DetailedVerdict, pass};
 
@@ -66,7 +66,7 @@ impl Trail<'_> {
             None if kept == 0 => too_short("write", after),
             None => pass(format!(
                 "none of {} is lost",
-                counted(kept, "acknowledged write", "acknowledged writes")
+                inflected(kept, "acknowledged write", "acknowledged writes")
             )),
         }
     }
@@ -115,7 +115,7 @@ impl Trail<'_> {
         let Contents { store, has_log, versions } = contents;
         let was_stored = self.was_stored(first, *store);
         let fate = if was_stored { "which it had acknowledged" } else { "which never arrived" };
-        let count = counted(count, "write of a successful operation", "writes of successful operations");
+        let count = inflected(count, "write of a successful operation", "writes of successful operations");
         let headline = format!("{name} lacks {count}, such as {}, {fate}", self.describe(first.request));
         let mut story =
             self.story(first.request, |fact| fact.kind != FactKind::WriteStored || fact.subject == *store);

@@ -2,7 +2,7 @@
 
 use sim_core::SimDuration;
 
-use super::{Operation, Trail, counted, late, nothing, too_short};
+use super::{Operation, Trail, inflected, late, nothing, too_short};
 use crate::verdict::{DetailedVerdict, pass};
 
 /// The ways in which a request's effects can be wrong, most severe first.
@@ -51,7 +51,7 @@ impl Trail<'_> {
             0 if due().next().is_none() => too_short("operation", after),
             0 => nothing("no operation had an effect"),
             count => {
-                let count = counted(count, "request has all of its", "requests have all of their");
+                let count = inflected(count, "request has all of its", "requests have all of their");
                 pass(format!("{count} effects{}, and the others none", if may_repeat { "" } else { " once" }))
             }
         }
@@ -107,15 +107,19 @@ impl Trail<'_> {
         let (anomaly, count) = match first.anomaly {
             Anomaly::Partial => (
                 "partial effect",
-                counted(count, "operation took effect in part", "operations took effect in part"),
+                inflected(count, "operation took effect in part", "operations took effect in part"),
             ),
             Anomaly::Lost => (
                 "lost effect",
-                counted(count, "successful operation has no effect", "successful operations have no effect"),
+                inflected(
+                    count,
+                    "successful operation has no effect",
+                    "successful operations have no effect",
+                ),
             ),
             Anomaly::Repeated => (
                 "repeated effect",
-                counted(count, "request took effect more than once", "requests took effect more than once"),
+                inflected(count, "request took effect more than once", "requests took effect more than once"),
             ),
         };
         let headline = format!("{count}, such as {}, which {}", self.describe(first.request), first.which);

@@ -190,11 +190,11 @@ fn too_short(what: &str, after: SimDuration) -> DetailedVerdict {
 fn late(count: usize, after: SimDuration) -> DetailedVerdict {
     verdict::unknown(format!(
         "late: {} still under way more than {after} after the reply. Raise `run.drain`, and give every call a `Timeout`",
-        counted(count, "operation is", "operations are")
+        inflected(count, "operation is", "operations are")
     ))
 }
 
 /// Formats a count with the singular or the plural.
-fn counted(count: usize, one: &str, many: &str) -> String {
+fn inflected(count: usize, one: &str, many: &str) -> String {
     format!("{count} {}", if count == 1 { one } else { many })
 }

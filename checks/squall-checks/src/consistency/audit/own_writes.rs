@@ -5,7 +5,7 @@
 
 use sim_core::__private::{FactKind, RecordedFact, Subject};
 
-use super::{Operation, Trail, counted, nothing};
+use super::{Operation, Trail, inflected, nothing};
 use crate::consistency::weak::sessions::Guarantee;
 use crate::intern::Table;
 use crate::verdict::{DetailedVerdict, pass};
@@ -52,7 +52,7 @@ impl Trail<'_> {
                 "no session read a key that it had written; let one group of clients both write and read, with few `keys`",
             ),
             None => {
-                pass(format!("none of {} missed a write of its session", counted(judged, "read", "reads")))
+                pass(format!("none of {} missed a write of its session", inflected(judged, "read", "reads")))
             }
         }
     }

@@ -10,8 +10,6 @@ mod redis;
 
 use std::net::Ipv4Addr;
 
-use programs::shortened;
-
 use super::process::{log, shown};
 use serde_json::Value as Json;
 use sim_core::__private::MachineEvent;
@@ -162,7 +160,7 @@ impl Client {
         if let Completion::Fail(reason) | Completion::Info(reason) = &completion {
             let outcome =
                 if matches!(completion, Completion::Fail(_)) { "failed" } else { "has an unknown outcome" };
-            let line = format!("{name} {outcome}: {}", shortened(&shown(reason), 300));
+            let line = format!("{name} {outcome}: {}", files::shortened(&shown(reason), 300));
             log(&format!("squall: {name} {outcome}: {reason}"), ctx);
             site.session.shared().last_failure = Some(line);
         }

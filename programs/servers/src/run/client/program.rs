@@ -2,7 +2,6 @@
 
 use std::net::Ipv4Addr;
 
-use programs::shortened;
 use serde::Deserialize;
 use serde_json::Value as Json;
 
@@ -48,7 +47,7 @@ impl ClientProgram {
             broken(format!(
                 "{} wrote `{}`: {reason}; its log belongs on standard error",
                 self.process.name,
-                shortened(&shown(line), 100)
+                files::shortened(&shown(line), 100)
             ))
         };
         let Answer { r#type, value, error } =

@@ -10,7 +10,7 @@ use sim_core::{Call, SimDuration, Time, Value};
 use crate::explain::explanation::case::Case;
 use crate::explain::explanation::index::{Event, Index, Line, Parties, ends, grouped, peers};
 use crate::explain::explanation::trail::Trail;
-use crate::format::escape::{shortened, visible};
+use crate::format::escape::visible;
 
 /// Maximum number of characters of a value, of a message, and of a log's line.
 const VALUE_MAX: usize = 80;
@@ -26,17 +26,18 @@ impl Display for Line {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let text = visible(&self.text);
         if self.event == Event::Log {
-            return write!(f, "\"{}\"", shortened(&text, LOG_MAX));
+            return write!(f, "\"{}\"", files::shortened(&text, LOG_MAX));
         }
         // One long field must not hide the others.
-        let cut = |length| Vec::from_iter(text.split(' ').map(|word| shortened(word, length))).join(" ");
+        let cut =
+            |length| Vec::from_iter(text.split(' ').map(|word| files::shortened(word, length))).join(" ");
         let fitting = WORD_MAX.into_iter().map(cut).find(|version| version.chars().count() <= VALUE_MAX);
         let cores = Vec::from_iter(text.split(' ').map(core)).join(" ");
         let is_better =
             cores != text && fitting.as_deref() != Some(&text) && cores.chars().count() <= CORES_MAX;
         let fitting = if is_better { Some(cores) } else { fitting };
         let shortest = || Vec::from_iter(text.split(' ').map(outline)).join(" ");
-        write!(f, "\"{}\"", shortened(&fitting.unwrap_or_else(shortest), MESSAGE_MAX))
+        write!(f, "\"{}\"", files::shortened(&fitting.unwrap_or_else(shortest), MESSAGE_MAX))
     }
 }
 
@@ -52,10 +53,10 @@ fn core(word: &str) -> Cow<'_, str> {
 }
 
 /// Cuts a word as far as possible. The first characters of an object say nothing, so `entries=[{"op":…` is `entries=[…`.
-fn outline(word: &str) -> Cow<'_, str> {
+fn outline(word: &str) -> String {
     let least = WORD_MAX[WORD_MAX.len() - 1];
     let object = word.find('{').filter(|_| word.len() > least);
-    shortened(word, object.map_or(least, |start| word[..start].chars().count().clamp(1, least)))
+    files::shortened(word, object.map_or(least, |start| word[..start].chars().count().clamp(1, least)))
 }
 
 /// Formats a time in seconds, such as `1.250 s`.
@@ -73,7 +74,7 @@ pub fn gap(from: &Line, until: &Line) -> String {
 
 /// Escapes and truncates a text.
 pub fn shown(text: &str) -> String {
-    shortened(&visible(text), VALUE_MAX).into_owned()
+    files::shortened(&visible(text), VALUE_MAX)
 }
 
 pub fn quoted(text: &str) -> String {
@@ -82,7 +83,7 @@ pub fn quoted(text: &str) -> String {
 
 /// Quotes what Squall itself has put into a node's log.
 pub fn noted(note: &str) -> String {
-    format!("Squall notes \"{}\"", shortened(&visible(note), LOG_MAX))
+    format!("Squall notes \"{}\"", files::shortened(&visible(note), LOG_MAX))
 }
 
 /// Joins names as `n1, n2 and n4`.
