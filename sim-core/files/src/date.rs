@@ -27,8 +27,8 @@ pub fn parse_timestamp(text: &str) -> Option<Timestamp> {
     Some(Timestamp { ns: instant.as_nanosecond().try_into().ok()?, has_zone: offset.is_some() })
 }
 
-/// Rewrites the spellings of logs, as in `2026/03/01 12:00:00 UTC`. Returns `None` unless the text has the shape of a date
-/// with hours and minutes.
+/// Rewrites the spellings of logs, as in `2026/03/01 12:00:00 UTC`. Returns `None` unless the text has the shape of a
+/// date with hours and minutes.
 fn as_iso_8601(text: &str) -> Option<String> {
     let (date, rest) = text.split_at_checked("2026-03-01".len())?;
     if !matches!(date.as_bytes()[4], b'-' | b'/') || rest.as_bytes().get("T12".len()) != Some(&b':') {

@@ -6,26 +6,31 @@ use std::io::{Error, ErrorKind, Result};
 /// because text or protobuf can begin with a short signature, such as the `BM` of a bitmap.
 pub(crate) fn check(bytes: &[u8]) -> Result<()> {
     let Some(kind) = infer::get(bytes) else { return Ok(()) };
-    let reason = match kind.extension() {
+    let reason: String = match kind.extension() {
         "xlsx" | "ods" => "this is a spreadsheet; save the sheet as CSV".into(),
         "docx" | "odt" => "this is a document of a word processor; save it as plain text".into(),
         // An old workbook has the signature of a `doc`, and many new ones only that of a `zip`.
         "doc" => "this is an Excel workbook (.xls) or another Office document; save the sheet as CSV".into(),
-        "zip" => "this is a zip archive; unpack it and name the file inside, or if it is a workbook, save the sheet as CSV"
+        "zip" => "this is a zip archive; unpack it and name the file inside, or for a workbook, \
+                  save the sheet as CSV"
             .into(),
-        name @ ("tar" | "7z" | "rar") => format!("this is a {name} archive; unpack it and name the file inside"),
+        name @ ("tar" | "7z" | "rar") => {
+            format!("this is a {name} archive; unpack it and name the file inside")
+        }
         name @ ("xz" | "bz2" | "zst" | "lz4") => {
             format!("this file is compressed (.{name}); unpack it, or compress it with gzip")
         }
         // The signature alone may be anywhere in the first kilobyte, and so in a value.
-        "pdf" if bytes.starts_with(b"%PDF") => "this is a PDF; save the data as text or CSV in the program that it comes from".into(),
+        "pdf" if bytes.starts_with(b"%PDF") => {
+            "this is a PDF; save the data as text or CSV in the program that it comes from".into()
+        }
         "rtf" => "this is rich text (RTF); save it as plain text (TextEdit: Format, Make Plain Text)".into(),
         "html" => "this is a web page; download the raw file instead".into(),
         "sqlite" => "this is an SQLite database; export the table as CSV".into(),
         "png" | "jpg" => "this is a picture; name the file with the data".into(),
         _ => return Ok(()),
     };
-    Err(Error::new::<String>(ErrorKind::InvalidData, reason))
+    Err(Error::new(ErrorKind::InvalidData, reason))
 }
 
 #[cfg(test)]

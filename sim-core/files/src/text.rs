@@ -53,7 +53,8 @@ fn decoded(bytes: &[u8]) -> Result<Cow<'_, str>> {
     file_type::check(bytes)?;
     let (text, encoding, is_malformed) = UTF_8.decode(bytes);
     if text.bytes().take(START_BYTES).any(|byte| byte == 0) {
-        let reason = "this is a binary file, or UTF-16 without a byte-order mark; name a text file, or save this one as UTF-8";
+        let reason = "this is a binary file, or UTF-16 without a byte-order mark; name a text file, or \
+                      save this one as UTF-8";
         return Err(unreadable(reason.to_owned()));
     }
     if !is_malformed {

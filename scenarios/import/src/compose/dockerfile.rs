@@ -258,7 +258,7 @@ fn matches(folder: &Path, pattern: &Path) -> Vec<PathBuf> {
     paths
 }
 
-/// Returns the pattern of a name with wildcards. Docker follows Go's `filepath.Match`, where `**` is `*` and `^` negates.
+/// Returns the pattern of a name with wildcards. In Docker, `**` is `*`, and `^` negates a class.
 fn wildcard(name: &str) -> Option<glob::Pattern> {
     let pattern = name.contains(['*', '?', '[']).then(|| name.replace("**", "*").replace("[^", "[!"))?;
     glob::Pattern::new(&pattern).ok()
