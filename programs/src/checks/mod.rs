@@ -21,7 +21,6 @@ use sim_core::records::Record;
 use sim_core::types::number::counted;
 use sim_core::{Answer, Call, Describe, Entry, MicroOp, Outcome, Value};
 
-use crate::diagnosis::shortened;
 use crate::workload::kafka;
 pub use answered::{Answered, node_of, slow_start};
 pub use final_reads::{FinalSum, RECOVERY, SetFull};
@@ -145,7 +144,7 @@ fn witness(record: &Record, anomaly: &str, headline: String, entries: Vec<usize>
         }
         let result = entry
             .value()
-            .map(|value| format!(": {}", shortened(&value.to_string(), 200)))
+            .map(|value| format!(": {}", files::shortened(&value.to_string(), 200)))
             .unwrap_or_default();
         format!(
             "At {:.4} s, {node} served {}{result}.",

@@ -7,7 +7,6 @@ use sim_core::Time;
 use sim_core::faults::intervention::Change;
 use sim_core::records::Record;
 
-use crate::format::escape::shortened;
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::format::validated::ValidScenario;
 use crate::format::world_config;
@@ -69,7 +68,7 @@ const LONG_EVENTS: u64 = 50_000;
 
 /// Formats a failed check's result as the title of a generated scenario that reproduces it.
 pub fn failure_title(check: &CheckResult) -> String {
-    shortened(&format!("{}: {}", check.name, check.detail), TITLE_MAX).into_owned()
+    files::shortened(&format!("{}: {}", check.name, check.detail), TITLE_MAX)
 }
 
 /// Maximum length of a title, in characters.

@@ -13,7 +13,7 @@ use sim_core::Peer;
 use sim_core::nodes::tasks::source_line;
 use sim_core::records::{Abort, Record};
 
-use crate::format::escape::{panic_message, shortened};
+use crate::format::escape::panic_message;
 use crate::runner::verdicts::CheckResult;
 
 /// The name of the check that a panic fails. The failure's `anomaly` is the source line, such as `src/main.rs:14`.
@@ -80,7 +80,7 @@ pub(crate) fn catch<T>(work: impl FnOnce() -> T) -> Result<T, Panic> {
         Panic {
             // The location is unknown if the program has taken the hook away, or resumed a panic from elsewhere.
             line: line.unwrap_or_else(|| "unknown line".into()),
-            message: shortened(&message, MESSAGE_MAX).into_owned(),
+            message: files::shortened(&message, MESSAGE_MAX),
         }
     })
 }

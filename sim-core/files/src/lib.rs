@@ -6,8 +6,6 @@
 
 mod abridge;
 mod arrival_times;
-#[doc(hidden)]
-mod compat;
 mod date;
 mod file_type;
 mod gzip;
@@ -18,7 +16,7 @@ mod stream;
 mod table;
 pub mod text;
 
-pub use abridge::{abridged, abridged_lines, truncate_middle};
+pub use abridge::{abridged, abridged_lines, shortened, truncate_middle};
 pub use arrival_times::{ArrivalTimes, parse_arrival_times};
 pub use date::{Timestamp, format_date, parse_timestamp};
 pub use inputs::{is_input, note_input};
@@ -26,7 +24,3 @@ pub use lookalike::lookalike;
 pub use stream::stream;
 pub use table::TableError;
 pub use text::{line_and_column, read, text};
-
-#[doc(hidden)]
-#[deprecated]
-pub use crate::compat::*;

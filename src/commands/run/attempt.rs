@@ -4,7 +4,6 @@ use std::fmt::Write as _;
 
 use anyhow::Context as _;
 use reports::pages::atomic_write::PAGE;
-use scenarios::format::escape::shortened;
 use scenarios::format::library;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::{Outcome, RunOptions, run};
@@ -45,7 +44,10 @@ pub fn load(args: &RunArgs) -> Result<(ValidScenario, Option<Attempt>), CliError
     if let Some(puzzle) = &args.puzzle {
         let referee = required_referee(puzzle)?;
         let link = Link::parse(name).ok_or_else(|| {
-            cli_error(format!("--puzzle requires a link from the player, found \"{}\"", shortened(name, 80)))
+            cli_error(format!(
+                "--puzzle requires a link from the player, found \"{}\"",
+                files::shortened(name, 80)
+            ))
         })?;
         let loaded = link.load(Some(referee.scenario()), set)?;
         return Ok((loaded, Some(Attempt { referee: referee.for_link(&link)?, origin: Origin::Link })));

@@ -7,7 +7,6 @@ use std::path::Path;
 
 use checks::verdict::Verdict;
 use programs::checks::{expects_refusals, node_of};
-use programs::diagnosis::shortened;
 use programs::signs::Sign;
 use scenarios::format::escape::visible;
 use scenarios::format::validated::ValidScenario;
@@ -104,7 +103,7 @@ impl Logs {
             what,
             node: node.into(),
             at_ns: start.0,
-            lines: lines.map(|(_, line)| shortened(line, EXCERPT.1)).collect(),
+            lines: lines.map(|(_, line)| files::shortened(line, EXCERPT.1)).collect(),
         })
     }
 

@@ -3,7 +3,6 @@
 use std::mem;
 use std::net::Ipv4Addr;
 
-use programs::diagnosis::shortened;
 use programs::host::take_log_lines;
 use programs::inspection::{self, Subject};
 use programs::secrets;
@@ -43,7 +42,7 @@ pub(super) struct Output {
 
 /// Returns a line of a program for a log or a message.
 pub(super) fn shown(line: &str) -> String {
-    shortened(&secrets::masked(line), LINE_CHARS_MAX)
+    files::shortened(&secrets::masked(line), LINE_CHARS_MAX)
 }
 
 /// Logs a line that has a program's text.

@@ -3,7 +3,6 @@
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
-use scenarios::format::escape::shortened;
 use scenarios::format::homework::student_key;
 use scenarios::teaching::{Judgement, Link, Referee};
 use sim_core::SimDuration;
@@ -94,7 +93,7 @@ fn key(name: &str) -> String {
 fn duplicates(what: &str, others: &[&Mark]) -> Option<String> {
     let name = |mark: &&Mark| match mark.student.as_str() {
         "" => format!("line {}", mark.line),
-        student => format!("line {} ({})", mark.line, shortened(student, 40)),
+        student => format!("line {} ({})", mark.line, files::shortened(student, 40)),
     };
     let mut named: Vec<String> = others.iter().take(NAMED_MAX).map(name).collect();
     if others.len() > NAMED_MAX {
@@ -123,8 +122,11 @@ fn status(student: &str, judgement: &Judgement) -> (Status, Option<String>) {
         // A link with a decomposed name is of another variant than the player gives that name.
         Some(other) if student_key(other) != key(student) => {
             let variant = judgement.variant.as_ref().map(|own| format!(", who has variant {}", own.number));
-            let note =
-                format!("The link is that of \"{}\"{}.", shortened(other, 40), variant.unwrap_or_default());
+            let note = format!(
+                "The link is that of \"{}\"{}.",
+                files::shortened(other, 40),
+                variant.unwrap_or_default()
+            );
             (Status::OtherName, Some(note))
         }
         _ if !judgement.solved => (Status::NotSolved, None),
