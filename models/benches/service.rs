@@ -41,7 +41,7 @@ fn main() {
     let mix = WorkloadConfig {
         operations: vec![(OperationKind::Invoke(0), 1.0)],
         keys: 0,
-        popularity: KeyDistribution::Uniform,
+        key_distribution: KeyDistribution::Uniform,
         values: Values::Unique,
         value_bytes: 0,
     };
@@ -57,7 +57,7 @@ fn main() {
         let mut group = ClientConfig::new(1, load, mix);
         group.routing = routing;
         group.retry = retry;
-        group.place = place;
+        group.zone = place;
         group.start = start;
         group.stop = stop;
         group

@@ -8,7 +8,7 @@ use sim_core::{Peer, Reply, Value};
 use crate::common::stage::{Stage, done};
 
 fn stage(faulty: u32, liars: &[(u32, ByzantineBehavior)]) -> Stage<Pbft> {
-    let liars = liars.iter().map(|(replica, lie)| Liar { replica: *replica, lie: *lie }).collect();
+    let liars = liars.iter().map(|(replica, lie)| Liar { replica: *replica, behavior: *lie }).collect();
     Stage::new(&Pbft { faulty, liars, checkpoint: 8, ..Pbft::default() }, 3 * faulty + 2)
 }
 

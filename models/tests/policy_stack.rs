@@ -101,8 +101,8 @@ fn timeout(ms: u64) -> Layer {
 }
 
 fn breaker() -> Layer {
-    let trips = TripCondition::Consecutive(2);
-    Layer::Breaker(BreakerConfig { trips, open_for: SimDuration::ms(50), probes: 1 })
+    let opens_when = TripCondition::Consecutive(2);
+    Layer::Breaker(BreakerConfig { opens_when, open_for: SimDuration::ms(50), probes: 1 })
 }
 
 fn check(layers: &[Layer], calls: &[(u64, u64)], script: &str, expected: &str) {
@@ -147,7 +147,7 @@ fn a_callers_own_deadline_goes_on_and_ends_the_call() {
     let margin = Layer::Deadline { margin: SimDuration::ms(20) };
     check_until(50, &[margin], one, "?", "0:send0.1<30 50:late 50:end0 timeout");
     // A call queued in the bulkhead also times out at its deadline.
-    let one_place = Layer::Bulkhead(BulkheadConfig { places: 1, waiting: 5 });
+    let one_place = Layer::Bulkhead(BulkheadConfig { concurrency: 1, max_queued: 5 });
     check_until(
         50,
         &[one_place],
@@ -197,7 +197,7 @@ fn what_is_called_off_is_no_failure() {
 
 #[test]
 fn a_bulkhead_lets_some_wait() {
-    let bulkhead = Layer::Bulkhead(BulkheadConfig { places: 1, waiting: 1 });
+    let bulkhead = Layer::Bulkhead(BulkheadConfig { concurrency: 1, max_queued: 1 });
     let calls = [(0, 0), (1, 0), (2, 0)];
     check(
         std::slice::from_ref(&bulkhead),
@@ -242,7 +242,7 @@ fn a_budget_bounds_retries_and_a_fallback_answers_for_the_rest() {
 #[test]
 fn a_leaky_bucket_holds_calls_back() {
     let rate = Rate::per_second(100.0).expect("a rate");
-    let layers = [Layer::LeakyBucket(LeakyBucketConfig { rate, holds: 1 })];
+    let layers = [Layer::LeakyBucket(LeakyBucketConfig { rate, max_queued: 1 })];
     check(
         &layers,
         &[(0, 0), (0, 0), (0, 0)],

@@ -88,7 +88,7 @@ fn two_workers_carry_out_a_task_that_takes_longer_than_its_visibility_timeout() 
 
 #[test]
 fn a_task_that_always_fails_becomes_a_dead_letter() {
-    let mut stage = cluster(&TaskQueue { poison: 1, delivery_limit: 3, ..classic() });
+    let mut stage = cluster(&TaskQueue { poison: 1, attempts: 3, ..classic() });
     stage.enqueue(0, 7);
     stage.deliver();
     for number in 1..=3 {

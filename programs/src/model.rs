@@ -115,7 +115,7 @@ impl Model for Program {
 impl ClientRules for Program {
     fn check_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
         for (index, group) in clients.iter().enumerate() {
-            if let Routing::Node(node) | Routing::OwnFrom(node) | Routing::StickyFrom(node) = group.routing
+            if let Routing::Node(node) | Routing::LocalFrom(node) | Routing::StickyFrom(node) = group.routing
                 && node >= cluster.nodes
             {
                 let reason =

@@ -211,7 +211,7 @@ fn overrides_reach_everything() {
         }
     };
     assert_eq!(set(&["cluster.nodes=7"]).cluster.nodes, 7);
-    assert_eq!(set(&["about=more than a word"]).about, "more than a word");
+    assert_eq!(set(&["about=more than a word"]).description, "more than a word");
     let same = set(&["model.Solo.durable=false"]);
     assert_eq!(same.model, set(&["model.durable=false"]).model);
     assert_eq!(same.model, set(&["model=Solo(durable: false)"]).model);
@@ -226,7 +226,7 @@ fn overrides_reach_everything() {
     let second = healthy("faults[1]=(when: At(\"1s\"), fault: Restart)").expect_err("there is no first");
     assert!(second.to_string().contains("there is no item 1 here; it is empty"), "{second}");
     assert_eq!(set(&["clients[0].load.Open.rate=10/s"]), set(&["clients[0].load.rate=10/s"]));
-    assert_eq!(set(&["clients[0].mix.operations[1][1]=0.25"]).clients[0].mix.operations[1].1, 0.25);
+    assert_eq!(set(&["clients[0].mix.operations[1][1]=0.25"]).clients[0].workload.operations[1].1, 0.25);
     assert_eq!(
         set(&["network.topology.regions.north=[]", "network.topology.rtt[1]=(\"north\",\"west\",5ms)"])
             .network

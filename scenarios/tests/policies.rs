@@ -127,7 +127,7 @@ impl Uses {
     }
 
     fn breaker(&mut self, breaker: &BreakerConfig) {
-        self.variant("TripCondition", &breaker.trips);
+        self.variant("TripCondition", &breaker.opens_when);
     }
 
     fn layer(&mut self, layer: &Layer) {
@@ -142,7 +142,7 @@ impl Uses {
                 self.field("Hedge.tied", hedge.tied);
             }
             Layer::Breaker(breaker) => self.breaker(breaker),
-            Layer::Bulkhead(bulkhead) => self.field("Bulkhead.max_queued", bulkhead.waiting > 0),
+            Layer::Bulkhead(bulkhead) => self.field("Bulkhead.max_queued", bulkhead.max_queued > 0),
             Layer::Concurrency(limit) => self.variant("Rule", &limit.rule),
             Layer::ConcurrencyLimits(limit) => self.variant("ConcurrencyLimits", limit),
             _ => {}
@@ -167,15 +167,15 @@ impl Uses {
     fn edge(&mut self, edge: &Edge) {
         edge.policies.iter().for_each(|layer| self.layer(layer));
         self.field("Edge.optional", edge.optional);
-        self.field("Edge.propagate_cancel", edge.cancels);
-        self.field("Edge.connect_timeout", edge.connect.is_some());
+        self.field("Edge.propagate_cancel", edge.propagate_cancel);
+        self.field("Edge.connect_timeout", edge.connect_timeout.is_some());
         self.field("Edge.ttl", edge.ttl.is_some());
         self.field("Edge.priority", edge.priority.is_some());
         self.field("Edge.sidecar", edge.sidecar.is_some());
         self.field("Edge.balance_by", edge.balance_by.is_some());
         let balancer = &edge.balancer;
-        self.variant("Choice", &balancer.choose);
-        self.field("ConsistentHash.bound", format!("{:?}", balancer.choose).contains("bound: Some"));
+        self.variant("Choice", &balancer.algorithm);
+        self.field("ConsistentHash.bound", format!("{:?}", balancer.algorithm).contains("bound: Some"));
         self.field("Balancer.zone_aware", balancer.zone_aware);
         self.field("Balancer.per_connection", balancer.per_connection);
         self.field("Balancer.outliers", balancer.outliers.is_some());
@@ -194,7 +194,7 @@ impl Uses {
     fn cache(&mut self, cache: &CacheConfig) {
         self.variant("Evict", &cache.evict);
         self.field("Cache.ttl", cache.ttl.is_some());
-        self.field("Cache.xfetch_beta", cache.early.is_some());
+        self.field("Cache.xfetch_beta", cache.xfetch_beta.is_some());
         self.field("Cache.jitter", cache.jitter.get() > 0.0);
         self.field("Cache.refresh_after", cache.refresh_after.is_some());
         self.field("Cache.negative_ttl", cache.negative_ttl.is_some());
@@ -208,10 +208,10 @@ impl Uses {
                 Step::All { calls, .. } => calls.iter().for_each(|edge| self.edge(edge)),
                 Step::Spread { call, .. } => self.edge(call),
                 Step::Maybe(_, steps) | Step::Refresh(steps) => self.steps(steps),
-                Step::Cached { cache, coalesce, miss } => {
+                Step::Cached { cache, coalesce, on_miss } => {
                     self.cache(cache);
                     self.field("Cached.coalesce", *coalesce);
-                    self.steps(miss);
+                    self.steps(on_miss);
                 }
                 Step::WriteBack { write, .. } => self.steps(write),
                 Step::Parallel(branches) => branches.iter().for_each(|steps| self.steps(steps)),
@@ -235,15 +235,15 @@ impl Uses {
             }
         }
         self.variant("Threads", &spec.threads);
-        self.variant("OnCancel", &spec.abandoned);
+        self.variant("OnCancel", &spec.on_cancel);
         self.variant("Probe", &spec.probe);
-        self.field("Service.queue_capacity", spec.room.is_some());
+        self.field("Service.queue_capacity", spec.queue_capacity.is_some());
         self.field("Service.admit_by", spec.admit_by.is_some());
         self.field("Service.dedup", spec.dedup.is_some());
         self.field("Service.poison", spec.poison.is_some());
         self.field("Service.cores", spec.cores.is_some());
         self.field("Cores.quota", spec.cores.is_some_and(|cores| cores.quota.is_some()));
-        self.field("Service.slowdown", spec.strain.is_some());
+        self.field("Service.slowdown", spec.slowdown.is_some());
         self.field("Service.scaling", spec.scaling.is_some());
         self.field("Service.pauses", spec.pauses.is_some());
         self.field("Service.liveness", spec.liveness.is_some());
@@ -261,7 +261,7 @@ impl Uses {
         }
         spec.disruption_budget.iter().for_each(|budget| self.variant("DisruptionBudget", budget));
         spec.autoscale.iter().for_each(|config| self.variant("ScaleRule", &config.rule));
-        self.field("Service.discovery", !spec.registered.is_empty());
+        self.field("Service.discovery", !spec.discovery.is_empty());
         self.steps(&spec.steps);
         spec.routes.values().for_each(|steps| self.steps(steps));
     }

@@ -157,10 +157,10 @@ fn scripted_clients_ask_what_is_written() {
     let step = |ms, client, ask, key, value| Scripted {
         at: SimDuration::ms(ms),
         client,
-        ask: Some(ask),
+        operation: Some(ask),
         key,
         value,
-        draws: None,
+        rng_index: None,
     };
     config.clients[0].load = Load::Script(vec![
         step(100, 1, OperationKind::Write, Some(3), Some(42)),

@@ -52,12 +52,12 @@ fn layers(text: &str) -> Vec<Layer> {
 
 fn group(rate: f64, ask: OperationKind, routing: Routing, text: &str) -> ClientConfig {
     let load = Load::Open { rate: Rate::per_second(rate).expect("a rate"), arrivals: Arrivals::Even };
-    let (keys, popularity, values) = (1, KeyDistribution::Uniform, Values::Unique);
-    let mix = WorkloadConfig { operations: vec![(ask, 1.0)], keys, popularity, values, value_bytes: 0 };
+    let (keys, key_distribution, values) = (1, KeyDistribution::Uniform, Values::Unique);
+    let mix = WorkloadConfig { operations: vec![(ask, 1.0)], keys, key_distribution, values, value_bytes: 0 };
     let base = clients(1, rate, SimDuration::secs(1), 1);
     let mut group = base;
     group.load = load;
-    group.mix = mix;
+    group.workload = mix;
     group.routing = routing;
     group.retry = RetryConfig::absent();
     group.policies = layers(text);
@@ -211,7 +211,7 @@ fn a_node_does_not_begin_with_what_is_too_late() {
     let busy = |text: &str| {
         let mut config = config(group(20.0, OperationKind::Read, Routing::Node(1), text), 0.0);
         config.groups[0].processor.request = Distribution::Fixed(SimDuration::ms(100));
-        config.groups[0].processor.timers_apart = true;
+        config.groups[0].processor.dedicated_timer_thread = true;
         run(config)
     };
     let informed = busy("[Timeout(\"500ms\"), Deadline(margin: \"130ms\")]");
@@ -264,7 +264,7 @@ fn any_layers_in_any_order_end_every_operation_once() {
         // An outer timeout ensures that every operation ends, and an inner one bounds each attempt.
         let text = format!("[{}, {}, Timeout(\"200ms\")]", all[0], chosen.join(", ")).replace(", ,", ",");
         let mut asked = group(100.0, OperationKind::Read, Routing::Random, &text);
-        asked.mix.operations.push((OperationKind::Write, 1.0));
+        asked.workload.operations.push((OperationKind::Write, 1.0));
         let mut config = config(asked, 0.2);
         config.seed = case;
         config.schedule.stop_at = SimDuration::secs(10);

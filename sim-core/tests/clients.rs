@@ -213,8 +213,8 @@ fn reads_stay_near_while_updates_go_to_their_leader() {
     let link = config(3, SimDuration::ZERO).network.link;
     let mix = WorkloadConfig::new(vec![(OperationKind::Read, 0.5), (OperationKind::Write, 0.5)], 10);
     let mut group = clients(3, 20.0, SimDuration::secs(1), 1);
-    group.routing = Routing::Near;
-    group.mix = mix;
+    group.routing = Routing::StickyLocal;
+    group.workload = mix;
     let mut world: World<Replica> =
         World::create(WorldConfig::new(3, 3, (), link, vec![group])).expect("sound");
     assert!(world.run(at(11), &mut ()).is_continue());
@@ -258,7 +258,7 @@ fn guards_hold_back_what_a_client_would_send() {
     let (plain, asked) = attempts(Vec::new());
     let (bounded, _) = attempts(vec![Guard::RetryBudget(BudgetConfig::Tokens { deposit: 0.1, size: 5.0 })]);
     let breaker =
-        BreakerConfig { trips: TripCondition::Consecutive(5), open_for: SimDuration::secs(1), probes: 1 };
+        BreakerConfig { opens_when: TripCondition::Consecutive(5), open_for: SimDuration::secs(1), probes: 1 };
     let (broken, _) = attempts(vec![Guard::Breaker(breaker)]);
     assert!(plain > 9 * asked, "ten attempts each: {plain} for {asked}");
     assert!(bounded >= asked && bounded < asked + asked / 5 + 6, "a tenth of retries: {bounded} for {asked}");
@@ -340,7 +340,7 @@ fn a_skewed_workload_asks_for_one_thing_while_the_fault_lasts() {
     let faults = vec![skew.lasting(SimDuration::secs(1))];
     let mix = WorkloadConfig::new(vec![(OperationKind::Read, 1.0), (OperationKind::Write, 1.0)], 9);
     let mut group = clients(4, 100.0, SimDuration::secs(1), 1);
-    group.mix = mix;
+    group.workload = mix;
     let record = asked(group, |config| config.faults = faults);
     let things = |second: u64| {
         let (from, until) =

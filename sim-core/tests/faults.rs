@@ -423,7 +423,7 @@ fn a_fault_lasts_until_an_event() {
 
 #[test]
 fn the_unusual_is_done_while_the_fault_lasts() {
-    let world = world(with(Fault::Unusual(Ratio::ONE)));
+    let world = world(with(Fault::Buggify(Ratio::ONE)));
     assert_eq!(heard(&world, N0, N1, DURING), 0);
     assert!(heard(&world, N0, N1, AFTER) >= 18);
     assert!((19..=21).contains(&world.into_record().marks["silent beat"]));
@@ -434,7 +434,7 @@ fn a_fault_waits_for_the_first_answer_to_a_client() {
     let mut config = config(3, SimDuration::ZERO);
     config.clients.push(clients(1, 10.0, SimDuration::secs(1), 1));
     let when = Trigger::On {
-        event: TriggerCondition::Answers,
+        event: TriggerCondition::Replies,
         after: SimDuration::ZERO,
         skip: 0,
         times: 1,

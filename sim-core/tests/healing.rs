@@ -181,7 +181,7 @@ fn a_process_that_gives_up_too_late_is_started_again() {
     let mut config = with(&Fault::SyncFails(Ratio::ONE), false);
     config.faults[0].duration = None;
     config.groups[0].config.halts = true;
-    config.groups[0].processor.synced = Distribution::Fixed(SimDuration::secs(1));
+    config.groups[0].processor.sync_completion = Distribution::Fixed(SimDuration::secs(1));
     config.clients = vec![clients(1, 20.0, HOUR, 1)];
     (config.clients[0].start, config.schedule.stop_at) = (SimDuration::ms(6_300), SimDuration::ms(6_600));
     config.schedule.end_at = SimDuration::secs(9);

@@ -52,9 +52,9 @@ fn run(keys: u64) -> Record {
     let latency = Distribution::Uniform { min: SimDuration::ms(1), max: SimDuration::ms(9) };
     let mut config = WorldConfig::simple(7, 1, 1, latency);
     let mut group = clients(3, 60.0, SimDuration::secs(1), 1);
-    group.mix.operations =
+    group.workload.operations =
         vec![(OperationKind::Read, 1.0), (OperationKind::Write, 1.0), (OperationKind::Cas, 2.0)];
-    group.mix.keys = keys;
+    group.workload.keys = keys;
     config.clients = vec![group];
     let mut world: World<Registers> = World::create(config).expect("a sound configuration");
     assert!(world.run(Time(10_000_000_000), &mut ()).is_continue());

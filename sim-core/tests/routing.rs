@@ -125,7 +125,7 @@ fn check(
 #[test]
 fn a_sticky_client_without_retries_leaves_a_failing_node_and_stays_with_the_next() {
     for failing in [Silent, Rejects, Resets, Redirects(0)] {
-        for routing in [Routing::StickyFrom(0), Routing::Near] {
+        for routing in [Routing::StickyFrom(0), Routing::StickyLocal] {
             check([failing, Answers, Answers], routing, 10.0, ONCE, |paths| {
                 paths[0] == [0] && paths[1] != [0] && paths[1..].iter().all(|path| *path == paths[1])
             });
@@ -183,7 +183,7 @@ fn random_routing_uses_all_nodes_despite_redirects() {
 
 #[test]
 fn a_bound_client_never_leaves_its_node() {
-    for (routing, node) in [(Routing::Node(1), 1), (Routing::Own, 0), (Routing::OwnFrom(1), 1)] {
+    for (routing, node) in [(Routing::Node(1), 1), (Routing::Local, 0), (Routing::LocalFrom(1), 1)] {
         for failing in [Silent, Redirects(2)] {
             check([failing, failing, Answers], routing, 10.0, RETRY, |paths| {
                 paths.iter().all(|path| *path == [node, node])

@@ -233,7 +233,7 @@ fn fault_lines(
         names.own(index).unwrap_or_else(|| format!("faults[{index}] {}", line.fault.name()))
     });
     let changes =
-        scenario.changes.iter().enumerate().map(|(index, change)| format!("changes[{index}] {change}"));
+        scenario.interventions.iter().enumerate().map(|(index, change)| format!("changes[{index}] {change}"));
     let test = |(line, label)| {
         let mut without = scenario.clone();
         remove_line(&mut without, line);
@@ -278,7 +278,7 @@ fn next_seeds(seed: u64, count: u64) -> Vec<u64> {
 
 fn with_change(scenario: &Scenario, change: Change) -> Scenario {
     let mut scenario = scenario.clone();
-    scenario.changes.push(change);
+    scenario.interventions.push(change);
     scenario
 }
 

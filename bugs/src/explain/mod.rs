@@ -11,7 +11,6 @@ mod detectors;
 pub mod diagnose;
 mod findings;
 mod index;
-pub mod inspect;
 mod plans;
 mod player;
 #[cfg(feature = "programs")]

@@ -225,8 +225,8 @@ fn symptom(scenario: &Scenario, record: &Record, name: &str, witness: &Witness) 
             let counts_failures = slow.1.is_empty() || matches!(check, CheckSpec::Objective { .. });
             if counts_failures && failed.1.len() >= slow.1.len() { failed } else { slow }
         }
-        CheckSpec::Steady(_) => (Symptom::Elections, Vec::new()),
-        CheckSpec::Agrees(_) => {
+        CheckSpec::StableLeader(_) => (Symptom::Elections, Vec::new()),
+        CheckSpec::ReplicasConverge(_) => {
             let behind = samples(record, BEHIND).iter().rfind(|sample| sample.value > 0);
             behind.map_or(UNCLEAR, |behind| (Symptom::Divergence(behind.node), Vec::new()))
         }

@@ -148,7 +148,7 @@ fn perturbed(base: &Scenario, lines: &[Perturbation], permissions: &Permissions)
     let mut scenario = base.clone();
     for line in lines {
         match line {
-            Perturbation::Message(_, change) => scenario.changes.push(change.clone()),
+            Perturbation::Message(_, change) => scenario.interventions.push(change.clone()),
             Perturbation::Restart(_, at, node) => {
                 let (when, target) = (Trigger::At(SimDuration(at.0)), Target::Nodes(vec![node.clone()]));
                 let mut restart = PlannedFault::new(when, target, POWER_LOSS).lasting(DOWNTIME);

@@ -192,7 +192,7 @@ impl<'a> Hunter<'a> {
         let judged = longer.as_ref().map_or(&outcome, |(_, outcome)| outcome);
         let has_ended =
             judged.checks.iter().any(|check| check.verdict.is_fail() || check.name == limits::CHECK);
-        let entries = |scenario: &Scenario| scenario.faults.len() + scenario.changes.len();
+        let entries = |scenario: &Scenario| scenario.faults.len() + scenario.interventions.len();
         if !has_ended && entries(&trial.scenario) < entries(base) + ADDED_MAX {
             corpus.add(trial, &outcome.record, &watcher.features);
         }

@@ -99,7 +99,7 @@ impl LoadCutter {
         // Fewer operations save little once the system's own events dominate.
         let rate = (size / time).max(self.idle_share / 2.0).min(1.0);
         // Faults and changes can name clients.
-        let may_remove = scenario.faults.is_empty() && scenario.changes.is_empty();
+        let may_remove = scenario.faults.is_empty() && scenario.interventions.is_empty();
         let (stop_at, contention) = (scenario.run.schedule().stop_at, log_uniform(1.0, 4.0, rng));
         for (index, group) in scenario.clients.iter_mut().enumerate().filter(|(_, group)| !is_timed(group)) {
             let is_free = |field| !fixed.has_client_field(index, field);
@@ -115,7 +115,7 @@ impl LoadCutter {
             // Keep each key as busy as it was, or busier. A check with a deadline needs its keys: an overwrite would
             // hide a lost write, and a key can select what a final read returns.
             if !has_deadline && is_free("workload.keys") {
-                group.mix.keys = (group.mix.keys as f64 * rate / contention).ceil() as u64;
+                group.workload.keys = (group.workload.keys as f64 * rate / contention).ceil() as u64;
             }
         }
     }
@@ -131,7 +131,7 @@ impl LoadCutter {
         }
         let factor = log_uniform(2.0, 8.0, rng);
         // Faults and changes can name clients.
-        let adds_clients = rng.chance(0.5) && scenario.faults.is_empty() && scenario.changes.is_empty();
+        let adds_clients = rng.chance(0.5) && scenario.faults.is_empty() && scenario.interventions.is_empty();
         let mut is_raised = false;
         for (index, group) in scenario.clients.iter_mut().enumerate() {
             // A closed loop cannot overload the system.
@@ -225,8 +225,8 @@ fn shorten_tail(scenario: &mut Scenario, fixed: &Fixed, share: f64) {
         return;
     }
     let phases = [
-        ("run.recovery", &mut run.settle),
-        ("run.quiet_period", &mut run.calm),
+        ("run.recovery", &mut run.recovery),
+        ("run.quiet_period", &mut run.quiet_period),
         ("run.drain", &mut run.drain),
     ];
     for (_, length) in phases.into_iter().filter(|(path, _)| !fixed.has(path)) {
@@ -235,7 +235,7 @@ fn shorten_tail(scenario: &mut Scenario, fixed: &Fixed, share: f64) {
 }
 
 fn is_placed(group: &ClientConfig) -> bool {
-    matches!(group.routing, Routing::Own | Routing::OwnFrom(_) | Routing::Near)
+    matches!(group.routing, Routing::Local | Routing::LocalFrom(_) | Routing::StickyLocal)
 }
 
 /// Returns whether the scenario states the time of each of a group's operations.
@@ -260,7 +260,7 @@ pub(super) fn has_deadline(check: &CheckSpec) -> bool {
             | CheckSpec::Sequential
             | CheckSpec::Causal
             | CheckSpec::CausalMemory
-            | CheckSpec::Fresh
+            | CheckSpec::NoStaleReads
             | CheckSpec::ReadYourWrites
             | CheckSpec::MonotonicReads
             | CheckSpec::MonotonicWrites

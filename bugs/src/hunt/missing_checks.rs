@@ -37,7 +37,7 @@ pub(super) fn advice(scenario: &Scenario, seed: u64) -> String {
     ];
     let with = |checks: Vec<CheckSpec>| Scenario {
         checks,
-        shows: Vec::new(),
+        demonstrates: Vec::new(),
         expect: Expect::Holds,
         ..scenario.clone()
     };

@@ -248,7 +248,7 @@ pub fn find(
 fn with_checks(loaded: &ValidScenario, is_judged: fn(&CheckSpec) -> bool) -> Result<Scenario, String> {
     let mut base = loaded.scenario.clone();
     base.checks.retain(is_judged);
-    base.shows.clear();
+    base.demonstrates.clear();
     base.expect = Expect::Holds;
     // Async code may have only its own assertions.
     if base.checks.is_empty() && base.model.runtime().is_none() {

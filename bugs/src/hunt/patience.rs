@@ -104,7 +104,7 @@ fn confirm_liveness(base: &Scenario, (trial, outcome): &mut (Trial, Outcome)) {
         *model = base.model.clone();
     }
     for (group, original) in clients.iter_mut().zip(&base.clients) {
-        (group.mix, group.routing) = (original.mix.clone(), original.routing);
+        (group.workload, group.routing) = (original.workload.clone(), original.routing);
     }
     if own.scenario == trial.scenario {
         return;
@@ -130,9 +130,9 @@ fn late_checks(outcome: &Outcome) -> Vec<String> {
 fn deadline(check: &CheckSpec) -> Option<SimDuration> {
     match check {
         CheckSpec::Converges(after)
-        | CheckSpec::Agrees(after)
+        | CheckSpec::ReplicasConverge(after)
         | CheckSpec::Durable(after)
-        | CheckSpec::Updates(after)
+        | CheckSpec::NoLostUpdates(after)
         | CheckSpec::Recovers(after)
         | CheckSpec::Commits(after)
         | CheckSpec::CatchesUp(after)
@@ -175,7 +175,7 @@ fn run_to_the_end(scenario: &mut Scenario, ended: Time) {
 fn lengthen(scenario: &mut Scenario, extra: SimDuration, keeps_load: bool, relaxes: bool) {
     let before = scenario.run.schedule();
     let writes = |group: &ClientConfig| {
-        group.mix.operations.iter().any(|(kind, _)| !kind.call(Value::Nil, 0).is_read_only())
+        group.workload.operations.iter().any(|(kind, _)| !kind.call(Value::Nil, 0).is_read_only())
     };
     let writers = scenario.clients.iter().filter(|group| writes(group));
     let last_write = writers.map(|group| group.stop.unwrap_or(before.stop_at)).max().unwrap_or_default();
@@ -204,7 +204,7 @@ fn lengthen(scenario: &mut Scenario, extra: SimDuration, keeps_load: bool, relax
         }
     }
     let run = &mut scenario.run;
-    run.settle = run.settle.saturating_add(shift);
+    run.recovery = run.recovery.saturating_add(shift);
     let factor = run.schedule().end_at.0.div_ceil(before.end_at.0.max(1));
     run.limits.events = run.limits.events.map(|events| events.saturating_mul(factor));
 }

@@ -94,7 +94,7 @@ impl Group {
             }
             _ if system != System::Servers => {}
             Fault::BitFlips(_) | Fault::Truncate(_) | Fault::Misdirect(_)
-                if matches!(line.target, Target::Nodes(_)) && line.keep_up == 0 =>
+                if matches!(line.target, Target::Nodes(_)) && line.min_running == 0 =>
             {
                 self.others.push(PlannedFault { target, ..line.clone() });
             }
@@ -124,7 +124,7 @@ impl Permissions {
             });
             let kills =
                 aimed.clone().filter(|(_, line)| matches!(line.fault, Fault::Crash(_) | Fault::Restart));
-            group.min_running = kills.map(|(_, line)| line.keep_up).min();
+            group.min_running = kills.map(|(_, line)| line.min_running).min();
             match scenario.model.external().map(|model| model.survives(&group.name)) {
                 Some(Some(listed)) => listed.iter().for_each(|fault| group.list(fault)),
                 Some(None) => aimed.for_each(|(_, line)| group.imply(line, system)),
@@ -171,7 +171,7 @@ impl Permissions {
             line.fault = Fault::Pause;
             return;
         };
-        line.keep_up = self
+        line.min_running = self
             .groups
             .iter()
             .filter(|group| group.may_be(&target))

@@ -246,7 +246,7 @@ impl Planner {
         let end = SimDuration::ms(from.saturating_add(rest).0.div_ceil(1_000_000)).min(longest);
         // A late message must still arrive before the faults end.
         if trial.scenario.run.duration <= longest
-            && trial.scenario.changes.iter().all(|change| change.message().is_none())
+            && trial.scenario.interventions.iter().all(|change| change.message().is_none())
         {
             move_end(&mut trial.scenario, &self.fixed, from, end);
         }
@@ -269,7 +269,7 @@ impl Planner {
             trial.add_fault(chaos.fault(rng));
         }
         if !follows_up {
-            trial.scenario.changes.push(Change::Reseed { entity: Entity::All, from, seed: rng.bits() >> 32 });
+            trial.scenario.interventions.push(Change::Reseed { entity: Entity::All, from, seed: rng.bits() >> 32 });
         }
         trial
     }
@@ -287,7 +287,7 @@ impl Planner {
         }
         added.into_iter().for_each(|fault| trial.add_fault(fault));
         // The moments at which the run was reseeded are gone.
-        trial.scenario.changes.truncate(self.base.changes.len());
+        trial.scenario.interventions.truncate(self.base.interventions.len());
         trial
     }
 }

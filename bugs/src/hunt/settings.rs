@@ -46,7 +46,7 @@ pub(super) struct Fixed {
 
 impl Fixed {
     pub(super) fn new(loaded: &ValidScenario, is_all: bool) -> Fixed {
-        let Scenario { clients, faults, changes, cluster, run, .. } = &loaded.scenario;
+        let Scenario { clients, faults, interventions, cluster, run, .. } = &loaded.scenario;
         let mut fixed = Fixed {
             set: (!is_all).then(|| loaded.overrides.clone()),
             has_times: false,
@@ -64,7 +64,7 @@ impl Fixed {
             || clients.iter().any(is_timed)
             || clients.is_empty() && System::of(&loaded.scenario).has_sockets()
             || faults.iter().any(starts_later)
-            || !(changes.is_empty() && cluster.versions.is_empty());
+            || !(interventions.is_empty() && cluster.versions.is_empty());
         fixed
     }
 
@@ -92,7 +92,7 @@ fn adds_up(line: &PlannedFault, end: SimDuration) -> bool {
         }
         Trigger::On { times, .. } | Trigger::InOrder { times, .. } => times > 1,
     };
-    let ends_in_time = match (&line.when, &line.lasts) {
+    let ends_in_time = match (&line.when, &line.duration) {
         (Trigger::At(at), Some(Distribution::Fixed(lasts))) => at.saturating_add(*lasts) <= end,
         (_, lasts) => lasts.as_ref().and_then(Distribution::mean).is_some_and(|mean| mean < end),
     };
@@ -162,7 +162,7 @@ pub(super) fn changed_paths(base: &Scenario, run: &Scenario) -> Vec<&'static str
     let lists = [
         (CLIENTS, run.clients.len() > base.clients.len()),
         (FAULTS, run.faults.len() > base.faults.len()),
-        (CHANGES, run.changes.len() > base.changes.len()),
+        (CHANGES, run.interventions.len() > base.interventions.len()),
     ];
     let lists = lists.into_iter().filter_map(|(path, has_grown)| has_grown.then_some(path));
     differences(base, run).into_iter().map(|(path, ..)| path).chain(lists).collect()
@@ -188,6 +188,6 @@ pub(super) fn changed(base: &Scenario, run: &Scenario) -> Vec<Changed> {
     }
     all.extend(run.clients.iter().skip(base.clients.len()).map(|group| added(CLIENTS, group.text())));
     all.extend(run.faults.iter().skip(base.faults.len()).map(|fault| added(FAULTS, fault.text())));
-    all.extend(run.changes.iter().skip(base.changes.len()).map(|change| added(CHANGES, change.text())));
+    all.extend(run.interventions.iter().skip(base.interventions.len()).map(|change| added(CHANGES, change.text())));
     all
 }

@@ -60,8 +60,8 @@ impl Trial {
 
     /// Appends a fault of one message, unless that message has one.
     pub(super) fn add_change(&mut self, change: Change) {
-        if self.scenario.changes.iter().all(|other| other.message() != change.message()) {
-            self.scenario.changes.push(change);
+        if self.scenario.interventions.iter().all(|other| other.message() != change.message()) {
+            self.scenario.interventions.push(change);
         }
         self.has_added_faults = true;
     }
@@ -126,7 +126,7 @@ impl Trial {
         let mut scenario = self.scenario.clone();
         scenario.run.limits = loaded.scenario.run.limits.clone();
         // The original description may be wrong now that the faults differ.
-        scenario.about = failure_title(check);
+        scenario.description = failure_title(check);
         if check.name != panics::CHECK {
             scenario.expect =
                 Expect::Violates { check: check.name.clone(), share: (Ratio::ZERO, Ratio::ONE) };

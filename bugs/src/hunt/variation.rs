@@ -65,7 +65,7 @@ pub(super) fn vary_clients(scenario: &mut Scenario, fixed: &Fixed, rng: &mut Rng
         roam(scenario, fixed);
     }
     for (index, group) in scenario.clients.iter_mut().enumerate().filter(|(_, group)| !is_timed(group)) {
-        let operations = &mut group.mix.operations;
+        let operations = &mut group.workload.operations;
         if operations.len() > 1 && rng.chance(0.4) && !fixed.has_client_field(index, "workload.operations") {
             let favored = rng.below(operations.len() as u64) as usize;
             operations[favored].1 *= 8.0;
@@ -91,14 +91,14 @@ pub(super) fn roam(scenario: &mut Scenario, fixed: &Fixed) {
 pub(super) fn add_readers(scenario: &mut Scenario, fixed: &Fixed) {
     let is_read = |(kind, weight): &(OperationKind, f64)| *kind == OperationKind::Read && *weight > 0.0;
     let [group] = scenario.clients.as_slice() else { return };
-    let is_mixed = group.mix.operations.iter().any(is_read) && !group.mix.operations.iter().all(is_read);
+    let is_mixed = group.workload.operations.iter().any(is_read) && !group.workload.operations.iter().all(is_read);
     let is_set =
         ["count", "load", "workload.operations"].iter().any(|field| fixed.has_client_field(0, field));
     // A single client may be the only one that the system allows.
     if is_mixed && group.count > 1 && !is_set && !is_timed(group) && !minds_load(scenario) {
         let mut readers = group.clone();
         readers.count = group.count.min(READERS_MAX);
-        readers.mix.operations.retain(is_read);
+        readers.workload.operations.retain(is_read);
         scenario.clients.push(readers);
     }
 }

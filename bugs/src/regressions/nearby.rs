@@ -245,7 +245,7 @@ impl<'a> Nearby<'a> {
         // The saved description is of another run.
         let failed = outcome.checks.iter().filter(|result| self.is_failure(result));
         if let Some(failed) = failed.min_by_key(|result| Some(&result.name) != check.as_ref()) {
-            scenario.about = failure_title(failed);
+            scenario.description = failure_title(failed);
             if self.has_all_checks {
                 check = Some(failed.name.clone());
                 if let Expect::Violates { check, .. } = &mut scenario.expect {

@@ -39,7 +39,7 @@ pub(super) fn variant(saved: &Scenario, seed: u64, number: u64) -> (Scenario, u6
 
 /// Adds `number` to the seed of a run, and to the seeds that replace it in the course of the run.
 pub(super) fn reseeded(mut scenario: Scenario, seed: u64, number: u64) -> (Scenario, u64) {
-    for change in &mut scenario.changes {
+    for change in &mut scenario.interventions {
         if let Change::Reseed { seed, .. } = change {
             *seed = seed.wrapping_add(number);
         }
@@ -76,7 +76,7 @@ fn recount(scenario: &mut Scenario, rng: &mut Rng) {
         Trigger::On { skip, .. } => Some((skip, &mut fault.target)),
         _ => None,
     });
-    let messages = scenario.changes.iter_mut().filter_map(|change| match change {
+    let messages = scenario.interventions.iter_mut().filter_map(|change| match change {
         Change::Drop { number, .. }
         | Change::Delay { number, .. }
         | Change::Deliver { number, .. }
@@ -106,7 +106,7 @@ fn other_count(count: u64, rng: &mut Rng) -> u64 {
 fn resize_fault(scenario: &mut Scenario, rng: &mut Rng) {
     let index = rng.below(scenario.faults.len().max(1) as u64) as usize;
     let Some(fault) = scenario.faults.get_mut(index) else { return };
-    fault.lasts = fault.lasts.as_ref().map(|lasts| lasts.times(factor(0.05, 1.5, rng)));
+    fault.duration = fault.duration.as_ref().map(|lasts| lasts.times(factor(0.05, 1.5, rng)));
     if let Trigger::On { after, .. } | Trigger::InOrder { after, .. } = &mut fault.when {
         *after = after.times(factor(0.01, 0.7, rng));
     }
@@ -147,7 +147,7 @@ fn retime(scenario: &mut Scenario, new_time: &mut dyn FnMut(SimDuration) -> SimD
         }
     }
     for fault in &mut scenario.faults {
-        match (&mut fault.when, &mut fault.lasts) {
+        match (&mut fault.when, &mut fault.duration) {
             (Trigger::At(at), Some(Distribution::Fixed(lasts))) => {
                 let end = new_time(at.saturating_add(*lasts));
                 *at = new_time(*at);
@@ -160,7 +160,7 @@ fn retime(scenario: &mut Scenario, new_time: &mut dyn FnMut(SimDuration) -> SimD
             _ => {}
         }
     }
-    for change in &mut scenario.changes {
+    for change in &mut scenario.interventions {
         if let Change::End { at, .. } | Change::Timeout { at, .. } | Change::Reseed { from: at, .. } = change
         {
             *at = new_time(*at);

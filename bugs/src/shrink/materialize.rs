@@ -21,7 +21,7 @@ pub(super) fn operations(scenario: &Scenario, record: &Record) -> Vec<(usize, Sc
     let mut draws: BTreeMap<(usize, u32), Vec<Option<u64>>> = BTreeMap::new();
     for (group, clients) in scenario.clients.iter().enumerate() {
         let Load::Script(steps) = &clients.load else { continue };
-        steps.iter().for_each(|step| draws.entry((group, step.client)).or_default().push(step.draws));
+        steps.iter().for_each(|step| draws.entry((group, step.client)).or_default().push(step.rng_index));
     }
     let entry = |entry: &sim_core::Entry| {
         // The client's index is the process id modulo the number of clients.
@@ -68,7 +68,7 @@ fn scripted(operation: &Operation, client: u32, number: u64, at: SimDuration) ->
         _ => (ask, value),
     };
     let key = ask.and(operation.key).map(|key| key.0);
-    Scripted { at, client, ask, key, value, draws: Some(number) }
+    Scripted { at, client, operation: ask, key, value, rng_index: Some(number) }
 }
 
 /// Returns the scenario with its clients scripted to issue exactly `operations`.
@@ -156,7 +156,7 @@ pub(super) fn remove_late_faults(scenario: &mut Scenario) {
         scenario.faults.retain(|line| !is_late(line));
         let ids = scenario.fault_ids();
         scenario
-            .changes
+            .interventions
             .retain(|change| !matches!(change, Change::End { fault, .. } if !ids.contains(fault)));
     }
 }
@@ -191,16 +191,16 @@ pub(super) fn only_active(group: &mut ClientConfig) {
 fn only_needed_mix(group: &mut ClientConfig) {
     let Load::Script(steps) = &group.load else { return };
     let mut asks: Vec<(OperationKind, f64)> = Vec::new();
-    for ask in steps.iter().filter_map(|step| step.ask) {
+    for ask in steps.iter().filter_map(|step| step.operation) {
         if !asks.iter().any(|(other, _)| *other == ask) {
             asks.push((ask, 1.0));
         }
     }
-    if !asks.is_empty() && steps.iter().all(|step| step.ask.is_some()) {
-        group.mix.operations = asks;
+    if !asks.is_empty() && steps.iter().all(|step| step.operation.is_some()) {
+        group.workload.operations = asks;
     }
-    if group.mix.keys > 0 {
-        group.mix.keys = steps.iter().filter_map(|step| step.key).max().map_or(group.mix.keys, |key| key + 1);
+    if group.workload.keys > 0 {
+        group.workload.keys = steps.iter().filter_map(|step| step.key).max().map_or(group.workload.keys, |key| key + 1);
     }
 }
 

@@ -59,7 +59,7 @@ fn first_failing(judge: &FailureOracle<'_>, candidates: Vec<Scenario>) -> Option
 /// Removes all checks except the failing check, and sets the scenario to expect its failure.
 fn only_check(judge: &FailureOracle<'_>, scenario: &Scenario) -> Option<Scenario> {
     let mut smaller = scenario.clone();
-    smaller.shows.retain(|check| check.name() == judge.target.check);
+    smaller.demonstrates.retain(|check| check.name() == judge.target.check);
     if [panics::CHECK, external::CHECK].contains(&judge.target.check.as_str()) {
         // A scenario cannot expect a panic or a broken program. Keep only safety checks, which must pass in the shrunk
         // run once that is fixed.
@@ -92,19 +92,19 @@ fn shorter(judge: &FailureOracle<'_>, scenario: &Scenario) -> Option<Scenario> {
         let mut smaller = scenario.clone();
         let run = &mut smaller.run;
         if until <= run.duration {
-            (run.duration, run.settle, run.calm, run.drain) =
+            (run.duration, run.recovery, run.quiet_period, run.drain) =
                 (until, SimDuration::ZERO, SimDuration::ZERO, SimDuration::ZERO);
         } else {
             // The cutoff is after the faults heal, so the remainder becomes recovery time.
             let rest = SimDuration(until.0 - run.duration.0);
-            (run.settle, run.calm, run.drain) = (rest, SimDuration::ZERO, SimDuration::ZERO);
+            (run.recovery, run.quiet_period, run.drain) = (rest, SimDuration::ZERO, SimDuration::ZERO);
         }
         materialize::remove_late_faults(&mut smaller);
         candidates.push(smaller);
     }
     // Try the shortest first.
     candidates.reverse();
-    let whole = |run: &mut RunSpec| (run.settle, run.drain) = (SimDuration::ZERO, SimDuration::ZERO);
+    let whole = |run: &mut RunSpec| (run.recovery, run.drain) = (SimDuration::ZERO, SimDuration::ZERO);
     let mut plain = scenario.clone();
     whole(&mut plain.run);
     if plain != *scenario {
@@ -121,7 +121,7 @@ fn end_after_window(judge: &FailureOracle<'_>, scenario: &Scenario) -> Option<Sc
     let end = *until + SimDuration(until.0 / 4);
     let mut smaller = scenario.clone();
     let run = &mut smaller.run;
-    (run.duration, run.settle, run.calm, run.drain) =
+    (run.duration, run.recovery, run.quiet_period, run.drain) =
         (end, SimDuration::ZERO, SimDuration::ZERO, SimDuration::ZERO);
     materialize::remove_late_faults(&mut smaller);
     (end < scenario.run.duration).then_some(smaller).filter(|smaller| judge.fails(smaller))
@@ -188,9 +188,9 @@ pub(super) fn witness_subsets(witness: &[usize], all: &[(usize, Scripted)]) -> V
 /// Makes the links reliable, except for the individual message faults that the failure needs.
 fn fewer_losses(judge: &FailureOracle<'_>, scenario: &Scenario) -> Option<Scenario> {
     let reliable = materialize::reliable(scenario);
-    let with = |changes: &[Change]| Scenario { changes: changes.to_vec(), ..reliable.clone() };
+    let with = |changes: &[Change]| Scenario { interventions: changes.to_vec(), ..reliable.clone() };
     let noted = if reliable == *scenario { Vec::new() } else { judge.run_with_changes(scenario).1 };
-    let all: Vec<_> = scenario.changes.iter().cloned().chain(noted).collect();
+    let all: Vec<_> = scenario.interventions.iter().cloned().chain(noted).collect();
     if all.is_empty() && reliable == *scenario || !judge.fails(&with(&all)) {
         return None;
     }
@@ -269,11 +269,11 @@ fn weaker(scenario: &Scenario, index: usize) -> Vec<Scenario> {
             PlannedFault { target: Target::Nodes(rest.collect()), ..line.clone() }
         }));
     }
-    if let Some(Distribution::Fixed(span)) = &line.lasts
+    if let Some(Distribution::Fixed(span)) = &line.duration
         && *span > SimDuration::ms(1)
     {
         let half = Some(Distribution::Fixed(SimDuration(span.0 / 2)));
-        lines.push(PlannedFault { lasts: half, ..line.clone() });
+        lines.push(PlannedFault { duration: half, ..line.clone() });
     }
     let with = |line| {
         let mut scenario = scenario.clone();
@@ -386,7 +386,7 @@ fn rounder_times(judge: &FailureOracle<'_>, scenario: &Scenario) -> Option<Scena
             }
         });
         attempt(&|scenario, step| {
-            if let Some(Distribution::Fixed(span)) = &mut scenario.faults[index].lasts {
+            if let Some(Distribution::Fixed(span)) = &mut scenario.faults[index].duration {
                 *span = round(*span, step).max(step);
             }
         });

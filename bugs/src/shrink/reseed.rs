@@ -38,7 +38,7 @@ pub(super) fn fewer_nodes(judge: &FailureOracle<'_>, scenario: &Scenario) -> Opt
 /// Hunts for the same failure with other faults than those of `start`, which may reach it only by a detour. The runs
 /// are no longer than `start` and keep its settings. Gives up after about `effort_max` events.
 pub(super) fn rehunt(judge: &FailureOracle<'_>, start: &Found, seed: u64, effort_max: u64) -> Option<Found> {
-    let mut bare = Scenario { faults: Vec::new(), changes: Vec::new(), ..start.scenario.clone() };
+    let mut bare = Scenario { faults: Vec::new(), interventions: Vec::new(), ..start.scenario.clone() };
     bare.run.duration = bare.run.duration.min(start.end).max(SimDuration::ms(1));
     let bare = ValidScenario::bare(bare);
     let runs_max = effort_max / effort(start.weight.1);

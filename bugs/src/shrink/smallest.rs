@@ -93,7 +93,7 @@ impl Origin {
     pub(super) fn result(&self, mut scenario: Scenario, seed: u64, outcome: Outcome) -> Shrunk {
         // The original description may no longer match the shrunk scenario.
         if let Some(check) = self.target.find(&outcome) {
-            scenario.about = failure_title(check);
+            scenario.description = failure_title(check);
         }
         let loaded = ValidScenario::of(&self.name, scenario);
         let outcome = Outcome { record: with_scenario_id(&loaded, outcome.record), ..outcome };

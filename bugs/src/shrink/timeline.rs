@@ -60,17 +60,17 @@ impl Timeline {
         let (scenario, record) = (&found.scenario, &found.outcome.record);
         let timed = |line: PlannedFault| {
             let Trigger::At(at) = line.when else { return None };
-            Some(TimedFault { at, duration: line.lasts.as_ref().and_then(Distribution::mean), line })
+            Some(TimedFault { at, duration: line.duration.as_ref().and_then(Distribution::mean), line })
         };
         let applied = record.faults.iter().filter_map(|injection| {
-            let change = scenario.changes.get(injection.line.checked_sub(scenario.faults.len())?)?;
+            let change = scenario.interventions.get(injection.line.checked_sub(scenario.faults.len())?)?;
             Some((SimDuration(injection.at.0), change.clone()))
         });
         let operations = (!judge.is_aggregate).then(|| materialize::operations(scenario, record));
         let settings =
             if operations.is_some() { materialize::with_script(scenario, &[]) } else { scenario.clone() };
         Timeline {
-            settings: Scenario { faults: Vec::new(), changes: Vec::new(), ..settings },
+            settings: Scenario { faults: Vec::new(), interventions: Vec::new(), ..settings },
             operations,
             faults: materialize::injected_faults(scenario, record).into_iter().filter_map(timed).collect(),
             changes: applied.collect(),
@@ -180,7 +180,7 @@ impl Timeline {
             }
             change
         };
-        scenario.changes = self.changes.into_iter().map(timed).collect();
+        scenario.interventions = self.changes.into_iter().map(timed).collect();
         if self.is_open_ended {
             // With other random draws, the failure may come later.
             scenario.run.duration = self.end.times(1.3).saturating_add(SimDuration::ms(1));
@@ -221,7 +221,7 @@ impl TimedFault {
             is_cause = self.has_only_target(node);
         }
         let target = if is_cause { Target::Cause } else { self.line.target };
-        PlannedFault { when, target, lasts: self.duration.map(Distribution::Fixed), ..self.line }
+        PlannedFault { when, target, duration: self.duration.map(Distribution::Fixed), ..self.line }
     }
 }
 

@@ -141,7 +141,7 @@ fn is_acceptable(found: &Found, best: &Found) -> bool {
 /// the seed, has fewer clients or is much shorter.
 fn is_better(found: &Found, best: &Found) -> bool {
     let size = |Found { scenario, weight, .. }: &Found| {
-        let reseeds = scenario.changes.iter().filter(|change| matches!(change, Change::Reseed { .. }));
+        let reseeds = scenario.interventions.iter().filter(|change| matches!(change, Change::Reseed { .. }));
         (weight.0, reseeds.count(), scenario.clients.iter().map(|group| group.count).sum::<u32>())
     };
     size(found) < size(best) || (size(found) == size(best) && found.end < best.end.times(0.6))

@@ -89,7 +89,7 @@ fn sides(record: &Record, index: usize) -> Option<&[Vec<Peer>]> {
 
 /// Returns the ends and the name of the link, if a partition blocks all messages of one link and no others.
 fn single_link(record: &Record, index: usize) -> Option<([Peer; 2], String)> {
-    let Fault::Partition { clients: false, share, only: None, .. } = record.faults[index].planned()? else {
+    let Fault::Partition { clients: false, share, message_kind: None, .. } = record.faults[index].planned()? else {
         return None;
     };
     let ends: [Peer; 2] = sides(record, index)?.concat().try_into().ok()?;
@@ -150,8 +150,8 @@ fn planned(fault: &Fault, who: &str, is_one: bool) -> Option<String> {
         Fault::Misdirect(count) => format!("{disk} has {} overwritten", counted(count.into(), "sector")),
         Fault::Stale(share) => format!("{disk} begins to lose the writes to {share} of sectors"),
         Fault::HotKey(share) => format!("a hot key takes {share} of the clients' operations"),
-        Fault::Unusual(share) => format!("{who} take{s} rare code paths with a probability of {share}"),
-        Fault::Lie { how, share } => match how {
+        Fault::Buggify(share) => format!("{who} take{s} rare code paths with a probability of {share}"),
+        Fault::Lie { kind, share } => match kind {
             ByzantineMode::Replay => format!("{who} replace{s} {share} of {its} messages with earlier ones"),
             ByzantineMode::Forge => format!("{who} forge{s} the sender of {share} of {its} messages"),
             ByzantineMode::Equivocate => format!("{who} equivocate{s} in {share} of {its} messages"),
@@ -163,12 +163,12 @@ fn planned(fault: &Fault, who: &str, is_one: bool) -> Option<String> {
 /// Says "cut off" only of a partition that blocks every message between two sides that include all nodes.
 fn partition(record: &Record, index: usize) -> String {
     let fault = &record.faults[index];
-    let Some(Fault::Partition { shape, clients, share, only }) = fault.planned() else {
+    let Some(Fault::Partition { shape, clients, share, message_kind }) = fault.planned() else {
         return format!("the network splits: {}", fault.detail);
     };
     let clients = if *clients && *shape != PartitionShape::Clients { ", for clients too" } else { "" };
     let nodes = |side: &[Peer]| side.iter().filter(|peer| !peer.is_client()).count() as u32;
-    let scope = match (only, *share == Ratio::ONE, sides(record, index)) {
+    let scope = match (message_kind, *share == Ratio::ONE, sides(record, index)) {
         (None, true, Some([one, other])) if nodes(one) + nodes(other) >= record.own_nodes() => {
             let (few, rest) = if nodes(one) <= nodes(other) { (one, other) } else { (other, one) };
             let is = if few.len() == 1 { "is" } else { "are" };

@@ -84,10 +84,10 @@ impl Model for Service {
         let graph = self.with_proxies_as_services();
         let plan = Arc::new(Plan::compile(&graph, &cluster.places));
         let group = |(number, part): (usize, &Part)| {
-            let configured = graph.services.get(part.name).map(|spec| &spec.places);
-            let configured = configured.or(self.stores.get(part.name).map(|spec| &spec.places));
-            let configured = configured.or(self.topics.get(part.name).map(|spec| &spec.places));
-            let configured = configured.or((number == 0).then_some(&self.users.places));
+            let configured = graph.services.get(part.name).map(|spec| &spec.zones);
+            let configured = configured.or(self.stores.get(part.name).map(|spec| &spec.zones));
+            let configured = configured.or(self.topics.get(part.name).map(|spec| &spec.zones));
+            let configured = configured.or((number == 0).then_some(&self.users.zones));
             // The remaining parts are the autoscalers and the controllers.
             let zones = configured.map_or(self.control_plane_zone.as_slice(), Vec::as_slice);
             NodeGroup {
@@ -139,7 +139,7 @@ impl Model for Service {
             let instance = move |i: u32| {
                 let deploy = deploy?;
                 let from = deploy.from + deploy.gap.times(f64::from(i));
-                Some((name.clone(), from, from + deploy.linger + deploy.grace + deploy.down))
+                Some((name.clone(), from, from + deploy.linger + deploy.grace + deploy.downtime))
             };
             (0..spec.instances).filter_map(instance).collect::<Vec<_>>()
         };

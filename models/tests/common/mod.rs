@@ -38,7 +38,7 @@ pub fn clients(count: u32, rate: f64) -> ClientConfig {
     let mix = WorkloadConfig {
         operations: vec![(OperationKind::Read, 2.0), (OperationKind::Write, 1.0), (OperationKind::Cas, 1.0)],
         keys: 5,
-        popularity: KeyDistribution::Uniform,
+        key_distribution: KeyDistribution::Uniform,
         values: Values::Unique,
         value_bytes: 16,
     };

@@ -68,7 +68,7 @@ fn line(at_ms: u64, action: Action) -> Admin {
 fn grow_and_shrink(seed: u64) -> Config {
     let raft = Raft {
         voters: Some(3),
-        scheme: if seed.is_multiple_of(2) { MembershipChange::Single } else { MembershipChange::Joint },
+        membership_change: if seed.is_multiple_of(2) { MembershipChange::Single } else { MembershipChange::Joint },
         pre_vote: !seed.is_multiple_of(3),
         // Without leader stickiness, removed servers disrupt the cluster forever (dissertation §4.2.3).
         leader_stickiness: true,
@@ -152,15 +152,15 @@ fn wrong_reads_and_lost_sessions_are_found() {
             Raft { check_quorum: false, pre_vote: false, leader_stickiness: false, ..Raft::default() };
         let raft = Raft { reads: Reads::LeaderLocal, ..plain };
         let mut config = cluster(raft, 3, seed, network_chaos());
-        config.clients[0].routing = Routing::Own;
+        config.clients[0].routing = Routing::Local;
         config
     };
     assert!(found(40, scenario) > 3);
     let forgetful = |seed| {
         let mut config = cluster(Raft { sessions: false, ..Raft::default() }, 3, seed, chaos());
-        config.clients[0].mix.operations = vec![(OperationKind::Append, 1.0), (OperationKind::Read, 1.0)];
+        config.clients[0].workload.operations = vec![(OperationKind::Append, 1.0), (OperationKind::Read, 1.0)];
         // Many keys keep the lists short. Shrinking the witness of a long list takes seconds.
-        config.clients[0].mix.keys = 50;
+        config.clients[0].workload.keys = 50;
         config
     };
     assert!(found(20, forgetful) > 10);
@@ -182,7 +182,7 @@ fn a_lease_beyond_its_bound_is_found() {
             ];
             let raft = Raft { reads: Reads::Lease { drift_ppm }, check_quorum: false, ..Raft::default() };
             let mut config = cluster(raft, 3, seed, faults);
-            config.clients[0].routing = Routing::Own;
+            config.clients[0].routing = Routing::Local;
             config
         }
     };

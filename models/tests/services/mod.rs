@@ -105,7 +105,7 @@ impl Run {
             WorkloadConfig {
                 operations: vec![(OperationKind::Invoke(0), 1.0)],
                 keys: self.keys,
-                popularity: KeyDistribution::Uniform,
+                key_distribution: KeyDistribution::Uniform,
                 values: Values::Unique,
                 value_bytes: 0,
             },

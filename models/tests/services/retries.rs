@@ -20,7 +20,7 @@ fn brooker(p: f64, retry: &str) -> (f64, f64) {
             clients: 100,
             drain: 5,
             latency,
-            routing: Routing::Own,
+            routing: Routing::Local,
             ..Run::new(poisson(10.0), 15)
         };
         let record = run.record(&graph);

@@ -144,7 +144,7 @@ impl ClientRules for Servers {
             ));
         }
         for (index, group) in clients.iter().enumerate() {
-            for (kind, _) in &group.mix.operations {
+            for (kind, _) in &group.workload.operations {
                 let reason = match Function::of(&kind.call(Value::Nil, 0), self.workload) {
                     None => format!("the workload {:?} has no operation {kind:?}", self.workload),
                     Some(function) if !self.has_request(function) => {
@@ -154,7 +154,7 @@ impl ClientRules for Servers {
                 };
                 return Err((format!("clients[{index}].workload.operations"), reason));
             }
-            if matches!(self.workload, ServerWorkload::Set | ServerWorkload::Bank) && group.mix.keys > 0 {
+            if matches!(self.workload, ServerWorkload::Set | ServerWorkload::Bank) && group.workload.keys > 0 {
                 let reason = format!("the workload {:?} has one object; use `keys: 0`", self.workload);
                 return Err((format!("clients[{index}].workload.keys"), reason));
             }

@@ -211,7 +211,7 @@ pub fn run(setting: Setting) -> Record {
         WorkloadConfig {
             operations: vec![(OperationKind::Read, 1.0), (OperationKind::Write, 1.0)],
             keys: 1,
-            popularity: KeyDistribution::Uniform,
+            key_distribution: KeyDistribution::Uniform,
             values: Values::Unique,
             value_bytes: 8,
         },
@@ -246,7 +246,7 @@ pub fn run(setting: Setting) -> Record {
                 queue: None,
                 mtu: None,
                 in_order: false,
-                kinds: Vec::new(),
+                latency_by_kind: Vec::new(),
             },
             topology: None,
             draws: LinkRngScope::PerLink,

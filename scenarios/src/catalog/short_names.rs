@@ -131,7 +131,7 @@ fn settings(loaded: &ValidScenario) -> Result<Vec<Setting>, ScenarioError> {
     }
     for (index, group) in loaded.scenario.clients.iter().enumerate() {
         // Such a group only hands its requests to a node, whose calls have the policies.
-        if matches!(group.routing, Routing::Own | Routing::OwnFrom(_)) && group.retry.attempts == 1 {
+        if matches!(group.routing, Routing::Local | Routing::LocalFrom(_)) && group.retry.attempts == 1 {
             secondary.push(format!("clients[{index}].retry"));
         }
     }

@@ -8,7 +8,7 @@ use sim_core::clients::workload::OperationKind;
 pub(crate) fn object_model(clients: &[ClientConfig]) -> Result<linearizability::Model, String> {
     use linearizability::Model;
     let asks = || {
-        let lines = clients.iter().flat_map(|group| &group.mix.operations);
+        let lines = clients.iter().flat_map(|group| &group.workload.operations);
         lines.filter(|(_, weight)| *weight > 0.0).map(|(ask, _)| *ask)
     };
     type Fits = fn(OperationKind) -> bool;

@@ -175,7 +175,7 @@ fn validate_rules(document: &Document, puzzle: &Puzzle, scenario: &Scenario) -> 
     let names: Vec<String> = scenario.checks.iter().map(CheckSpec::name).collect();
     for (index, required) in puzzle.solved.iter().enumerate() {
         let (path, name) = (format!("puzzle.solved[{index}]"), required.check());
-        if scenario.shows.iter().any(|check| check.name() == name) {
+        if scenario.demonstrates.iter().any(|check| check.name() == name) {
             return wrong(&path, &format!("a changed run skips the check \"{name}\"; move it to `checks`"));
         }
         if !names.iter().any(|known| known == name) {

@@ -30,12 +30,12 @@ fn name(ask: OperationKind) -> String {
 
 /// Returns the operation kinds that a client group can issue.
 pub(crate) fn issued(group: &ClientConfig) -> Vec<OperationKind> {
-    let drawn = || group.mix.operations.iter().filter(|(_, weight)| *weight > 0.0).map(|(ask, _)| *ask);
+    let drawn = || group.workload.operations.iter().filter(|(_, weight)| *weight > 0.0).map(|(ask, _)| *ask);
     match &group.load {
         _ if group.count == 0 => Vec::new(),
         Load::Script(steps) => {
-            let draws = steps.iter().any(|step| step.ask.is_none());
-            steps.iter().filter_map(|step| step.ask).chain(drawn().filter(|_| draws)).collect()
+            let draws = steps.iter().any(|step| step.operation.is_none());
+            steps.iter().filter_map(|step| step.operation).chain(drawn().filter(|_| draws)).collect()
         }
         _ => drawn().collect(),
     }

@@ -144,7 +144,7 @@ impl ValidScenario {
     /// Returns the description for a report, followed by the model's caveat.
     #[must_use]
     pub fn about(&self) -> String {
-        let about = self.scenario.about.trim();
+        let about = self.scenario.description.trim();
         // A capsule's description is the title of its failure.
         let is_outdated = self.changed && self.is_capsule && !about.is_empty();
         let about = &if is_outdated { format!("Without the changes: {about}") } else { about.into() };
@@ -226,7 +226,7 @@ fn behaviour_hash(mut scenario: Scenario) -> String {
 
 /// Removes the `shows` checks, which apply only to the unmodified scenario. Returns a note that lists them, if any.
 fn drop_shows(scenario: &mut Scenario) -> Option<String> {
-    let names: Vec<String> = std::mem::take(&mut scenario.shows).iter().map(CheckSpec::name).collect();
+    let names: Vec<String> = std::mem::take(&mut scenario.demonstrates).iter().map(CheckSpec::name).collect();
     (!names.is_empty()).then(|| {
         format!(
             "checks of the scenario as written are skipped, because its settings changed: {}",
@@ -276,7 +276,7 @@ fn read(
     if overrides.iter().any(|line| line.trim_start().starts_with("checks")) {
         // A check added by an override replaces the `shows` check with the same name.
         let names: Vec<String> = scenario.checks.iter().map(CheckSpec::name).collect();
-        scenario.shows.retain(|check| !names.contains(&check.name()));
+        scenario.demonstrates.retain(|check| !names.contains(&check.name()));
     }
     let model = scenario.model.clone();
     if !overrides.is_empty() && !scenario.checks.iter().all(|check| check.fits(&model)) {
@@ -297,7 +297,7 @@ pub(crate) fn with_model_size(mut scenario: Scenario) -> Scenario {
     if scenario.cluster.nodes == 0 {
         scenario.cluster.nodes = scenario.model.get().size().unwrap_or(0);
     }
-    for group in scenario.clients.iter_mut().filter(|group| group.routing == Routing::Own) {
+    for group in scenario.clients.iter_mut().filter(|group| group.routing == Routing::Local) {
         let first = scenario
             .model
             .get()
@@ -305,7 +305,7 @@ pub(crate) fn with_model_size(mut scenario: Scenario) -> Scenario {
             .clients
             .map_or(0, |rules| rules.first_local_node(&scenario.cluster.machines(), group));
         if first > 0 {
-            group.routing = Routing::OwnFrom(first);
+            group.routing = Routing::LocalFrom(first);
         }
     }
     scenario
@@ -432,10 +432,10 @@ impl Scenario {
     /// under `checks` or `shows`.
     #[must_use]
     pub fn hash(&self) -> String {
-        let is_plain = self.tags.is_empty() && self.shows.is_empty();
+        let is_plain = self.tags.is_empty() && self.demonstrates.is_empty();
         let plain = (!is_plain).then(|| {
             let mut plain = self.untagged();
-            let shows = std::mem::take(&mut plain.shows);
+            let shows = std::mem::take(&mut plain.demonstrates);
             plain.checks.extend(shows);
             plain
         });

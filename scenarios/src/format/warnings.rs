@@ -60,8 +60,8 @@ pub fn of(scenario: &Scenario) -> Vec<Warning> {
     let cluster = scenario.cluster.machines();
     let nodes = scenario.cluster.nodes;
     for (index, line) in scenario.faults.iter().enumerate() {
-        if line.keep_up >= nodes && line.keep_up > 0 {
-            let reason = format!("{} of {nodes} nodes: the fault can never be injected", line.keep_up);
+        if line.min_running >= nodes && line.min_running > 0 {
+            let reason = format!("{} of {nodes} nodes: the fault can never be injected", line.min_running);
             found.push(Warning::Doubtful { setting: format!("faults[{index}].min_running"), reason });
         }
         if let Some(reason) = model.doubtful_fault(&cluster, &line.fault) {

@@ -186,11 +186,11 @@ fn validate_message_kinds(scenario: &Scenario, sent: &[&str]) -> Result<(), Inva
         links.extend(item);
     }
     let of_links = links.into_iter().flat_map(|(path, link)| {
-        let kinds = link.kinds.iter().enumerate();
+        let kinds = link.latency_by_kind.iter().enumerate();
         kinds.map(move |(i, (kind, _))| (format!("{path}.kinds[{i}]"), kind))
     });
     let of_partitions = scenario.faults.iter().enumerate().filter_map(|(i, line)| match &line.fault {
-        Fault::Partition { only, .. } => Some((format!("faults[{i}].fault.Partition.only"), only.as_ref()?)),
+        Fault::Partition { message_kind, .. } => Some((format!("faults[{i}].fault.Partition.only"), message_kind.as_ref()?)),
         _ => None,
     });
     for (path, kind) in of_links.chain(of_partitions) {
@@ -218,11 +218,11 @@ fn validate_changes(
         }
     }
     // A large cluster has many names, so list them only if they are needed.
-    if scenario.changes.is_empty() {
+    if scenario.interventions.is_empty() {
         return Ok(());
     }
     let names = names();
-    for (index, change) in scenario.changes.iter().enumerate() {
+    for (index, change) in scenario.interventions.iter().enumerate() {
         change.validate(&names, sent, &ids).map_err(|(field, message, names)| {
             let path = format!("changes[{index}].{field}");
             InvalidSetting { error: ConfigError { path, message }, names }
@@ -234,9 +234,9 @@ fn validate_changes(
 /// Checks that the model supports the consistency levels that clients request.
 fn validate_levels(scenario: &Scenario, model: &dyn AnyModel) -> Result<(), InvalidSetting> {
     let machines = scenario.cluster.machines();
-    for (i, group) in scenario.clients.iter().enumerate().filter(|(_, group)| !group.levels.is_empty()) {
+    for (i, group) in scenario.clients.iter().enumerate().filter(|(_, group)| !group.consistency.is_empty()) {
         let known = if model.constants().levels {
-            group.levels.all().try_for_each(|level| model.validate_level(&machines, level))
+            group.consistency.all().try_for_each(|level| model.validate_level(&machines, level))
         } else {
             Err("this model does not support consistency levels; remove `consistency`".to_string())
         };
@@ -310,7 +310,7 @@ fn loops_in_zero_time(scenario: &Scenario, group: &ClientConfig) -> bool {
     // Time still advances if any message kind has latency, or any link has a bandwidth limit.
     let is_instant = |link: &LinkConfig| {
         zero(&link.latency)
-            && link.kinds.iter().all(|(kind, _)| zero(link.latency_of(kind)))
+            && link.latency_by_kind.iter().all(|(kind, _)| zero(link.latency_of(kind)))
             && link.bandwidth.is_none()
     };
     let is_network_instant = match &scenario.network.topology {
@@ -338,7 +338,7 @@ fn loops_in_zero_time(scenario: &Scenario, group: &ClientConfig) -> bool {
         return is_full && processor.overflow == Overflow::Reject && !waits;
     }
     let writes = |group: &ClientConfig| {
-        group.mix.operations.iter().any(|(ask, weight)| *ask == OperationKind::Write && *weight > 0.0)
+        group.workload.operations.iter().any(|(ask, weight)| *ask == OperationKind::Write && *weight > 0.0)
     };
     !scenario.model.get().time_passes(&Delays {
         syncs: scenario.cluster.disk.sync.mean() != Some(SimDuration::ZERO),
@@ -433,7 +433,7 @@ fn validate_bounds(check: &CheckSpec) -> Result<(), (String, Vec<String>)> {
             plain("only `compare`, `sweep` and `capacity` measure this metric; use the check `Objective`")
         }
         CheckSpec::Count(_, min, max) if min > max => plain("Count: the minimum is greater than the maximum"),
-        CheckSpec::Share { from, until, least: min, most: max } if from >= until || min > max => {
+        CheckSpec::Share { from, until, min, max } if from >= until || min > max => {
             plain("Share: `from` must be before `until`, and `min` must not exceed `max`")
         }
         _ if check.promise().is_some_and(|(_, within)| within == SimDuration::ZERO) => {
@@ -476,10 +476,10 @@ fn validate_checks(scenario: &Scenario) -> Result<(), InvalidSetting> {
         if let Some(reason) = missing_promise(scenario, check) {
             return plain(path, &reason);
         }
-        if matches!(check, CheckSpec::Live(_)) && scenario.run.calm == SimDuration::ZERO {
+        if matches!(check, CheckSpec::Live(_)) && scenario.run.quiet_period == SimDuration::ZERO {
             return plain(path, "this check requires a quiet period; add `quiet_period: …` to `run`");
         }
-        if matches!(check, CheckSpec::Recovers(within) if *within > scenario.run.settle + scenario.run.calm) {
+        if matches!(check, CheckSpec::Recovers(within) if *within > scenario.run.recovery + scenario.run.quiet_period) {
             return plain(
                 path,
                 "the run ends sooner than this after the last fault; lengthen `recovery` or `quiet_period`",

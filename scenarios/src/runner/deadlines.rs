@@ -21,7 +21,7 @@ pub fn count_from_last_fault(scenario: &Scenario, outcome: &mut Outcome) {
     }
     for (check, result) in scenario.all_checks().zip(&mut outcome.checks) {
         let Some(after) = deadline(check).filter(|_| result.verdict.is_fail()) else { continue };
-        let alone = Scenario { checks: vec![check.clone()], shows: Vec::new(), ..scenario.clone() };
+        let alone = Scenario { checks: vec![check.clone()], demonstrates: Vec::new(), ..scenario.clone() };
         let again = run_checks(
             &alone,
             &without_early_reads(&outcome.record, after),
@@ -38,7 +38,7 @@ fn deadline(check: &CheckSpec) -> Option<SimDuration> {
     match check {
         CheckSpec::Converges(after)
         | CheckSpec::Durable(after)
-        | CheckSpec::Updates(after)
+        | CheckSpec::NoLostUpdates(after)
         | CheckSpec::Delivery { after, .. } => Some(*after),
         _ => None,
     }

@@ -208,7 +208,7 @@ impl Outcome {
     /// edited after the change was recorded.
     #[must_use]
     pub fn unapplied(&self, loaded: &ValidScenario) -> Vec<String> {
-        let Scenario { faults, changes, .. } = &loaded.scenario;
+        let Scenario { faults, interventions, .. } = &loaded.scenario;
         let has = |is: &dyn Fn(&Injection) -> bool| self.record.faults.iter().any(is);
         let ids = loaded.scenario.fault_ids();
         let applied = |(index, change): &(usize, &Change)| match change {
@@ -217,7 +217,7 @@ impl Outcome {
             }),
             _ => has(&|injection| injection.line == faults.len() + index),
         };
-        let missing = changes.iter().enumerate().filter(|change| !applied(change));
+        let missing = interventions.iter().enumerate().filter(|change| !applied(change));
         let line = |(index, change): (usize, &Change)| match change {
             Change::Reseed { from, .. } => {
                 format!("changes[{index}] did not apply: the run ended before {from}")

@@ -28,8 +28,8 @@ pub struct Objective {
 /// Returns the target and budget period of each of a scenario's objectives.
 pub fn goals(scenario: &Scenario) -> impl Iterator<Item = (Goal, Option<SimDuration>)> {
     scenario.all_checks().filter_map(|check| match check {
-        CheckSpec::Objective { share, within, full, period } => {
-            Some((Goal { share: share.get(), within: *within, full: *full }, *period))
+        CheckSpec::Objective { share, within, degraded_counts_as_failure, period } => {
+            Some((Goal { share: share.get(), within: *within, full: *degraded_counts_as_failure }, *period))
         }
         _ => None,
     })

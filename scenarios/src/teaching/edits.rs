@@ -77,7 +77,7 @@ fn appended_list(written: &Scenario, line: &str) -> Option<List> {
     };
     let (list, count) = match FILE_SHAPE.member(name.trim())?.name {
         "faults" => (List::Faults, written.faults.len()),
-        "interventions" => (List::Changes, written.changes.len()),
+        "interventions" => (List::Changes, written.interventions.len()),
         "clients" => (List::Clients, written.clients.len()),
         _ => return None,
     };
@@ -87,9 +87,9 @@ fn appended_list(written: &Scenario, line: &str) -> Option<List> {
 /// Returns true if `scenario` is `base` with items appended to its faults, interventions and clients.
 fn extends(scenario: &Scenario, base: &Scenario) -> bool {
     // A changed run has lost its `shows`.
-    let mut shortened = Scenario { shows: base.shows.clone(), ..scenario.clone() };
+    let mut shortened = Scenario { demonstrates: base.demonstrates.clone(), ..scenario.clone() };
     shortened.faults.truncate(base.faults.len());
-    shortened.changes.truncate(base.changes.len());
+    shortened.interventions.truncate(base.interventions.len());
     shortened.clients.truncate(base.clients.len());
     shortened == *base
 }

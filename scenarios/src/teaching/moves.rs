@@ -47,7 +47,7 @@ pub(super) fn additions(base: &Scenario, scenario: &Scenario) -> Vec<Addition> {
     for (planned, id) in scenario.faults.iter().zip(&ids).skip(base.faults.len()) {
         all.push(Addition { fault: Some(*id), ..fault(planned, &nodes) });
     }
-    let changes = scenario.changes.iter().skip(base.changes.len());
+    let changes = scenario.interventions.iter().skip(base.interventions.len());
     all.extend(changes.map(|own| change(own, scenario, &ids, base.faults.len())));
     let mut requests = Requests::after(scenario, &base.clients);
     for added in scenario.clients.iter().skip(base.clients.len()) {
@@ -76,7 +76,7 @@ fn fault(planned: &PlannedFault, nodes: &[String]) -> Addition {
     let at = if let Trigger::At(at) = planned.when { Some(at) } else { None };
     let plain = PlannedFault {
         id: planned.id,
-        lasts: planned.lasts.clone().filter(|length| matches!(length, Distribution::Fixed(_))),
+        duration: planned.duration.clone().filter(|length| matches!(length, Distribution::Fixed(_))),
         ..PlannedFault::new(planned.when.clone(), planned.target.clone(), planned.fault.clone())
     };
     let is_plain = at.is_some() && *planned == plain;

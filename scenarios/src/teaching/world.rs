@@ -81,7 +81,7 @@ impl World {
             lines.iter().enumerate().map(|(i, line)| format!("{list}[{}]={line}", count + i)).collect()
         };
         let mut lines = appended("faults", loaded.scenario.faults.len(), &self.faults);
-        lines.extend(appended("changes", loaded.scenario.changes.len(), &self.changes));
+        lines.extend(appended("changes", loaded.scenario.interventions.len(), &self.changes));
         if !lines.is_empty() {
             loaded = loaded.with(&lines).map_err(wrong)?;
         }

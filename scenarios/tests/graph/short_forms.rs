@@ -118,7 +118,7 @@ fn user_nodes_share_the_load_in_their_own_zones() {
         valid(SHORT, &set).scenario.clients
     };
     let open = groups(r#"load={"api": "100/s"}"#);
-    let seen: Vec<_> = open.iter().map(|group| (group.routing, group.place.as_deref())).collect();
+    let seen: Vec<_> = open.iter().map(|group| (group.routing, group.zone.as_deref())).collect();
     assert_eq!(seen, [(Routing::Node(0), Some("eu/b")), (Routing::Node(1), Some("eu/a"))]);
     assert!(open.iter().all(|group| matches!(group.load, Load::Open { rate, .. } if rate.get() == 50.0)));
     let curve = groups(r#"load={"api": Curve(points: [("0s", 10)])}"#);
@@ -174,7 +174,7 @@ fn the_size_of_a_log_follows_its_settings() {
     ];
     for (set, nodes) in cases {
         let scenario = valid(LOG, set).scenario;
-        let application = Routing::OwnFrom(nodes - 1);
+        let application = Routing::LocalFrom(nodes - 1);
         assert_eq!((scenario.cluster.nodes, scenario.clients[0].routing), (nodes, application), "{set:?}");
     }
 }

@@ -131,7 +131,7 @@ fn only_a_watchdog_stops_a_primary_that_was_suspended() {
         let model = format!("commit: Synchronous(), fencing: {fencing}");
         let mut loaded = cluster(&model, 1, &suspended, "[Linearizable]");
         // Pin one reader to each node. A sticky reader would leave the primary before it resumes.
-        loaded.scenario.clients[1].routing = sim_core::Routing::Own;
+        loaded.scenario.clients[1].routing = sim_core::Routing::Local;
         failures(&loaded)
     };
     assert_eq!(failing("Watchdog"), 0);

@@ -49,15 +49,14 @@ pub struct ClientConfig {
     /// Arrival pattern of operations.
     pub load: Load,
     /// Workload: kinds of operations, keys and values.
-    #[serde(rename = "workload", alias = "mix")]
-    pub mix: WorkloadConfig,
+    #[serde(alias = "mix")]
+    pub workload: WorkloadConfig,
     /// Policy that picks the node for each request. Default: `Sticky`.
     #[serde(default)]
     pub routing: Routing,
     /// Consistency levels of operations, for models with replicas. Default: the levels in the model's settings.
-    #[serde(default, alias = "consistency")]
-    #[describe(prefer_alias)]
-    pub levels: ConsistencyLevels,
+    #[serde(default, alias = "levels")]
+    pub consistency: ConsistencyLevels,
     /// Timeout, retries and backoff. Default in a scenario file without `policies`: one attempt with a timeout of 1 s.
     #[serde(default)]
     pub retry: RetryConfig,
@@ -68,8 +67,8 @@ pub struct ClientConfig {
     pub policies: Vec<Layer>,
     /// Topology zone of the clients. Default: spread over all zones, round-robin; in a service graph, where their user
     /// node is.
-    #[serde(default, rename = "zone", alias = "place")]
-    pub place: Option<String>,
+    #[serde(default, alias = "place")]
+    pub zone: Option<String>,
     /// Time at which the clients start. Default: 0.
     #[serde(default)]
     pub start: SimDuration,
@@ -84,16 +83,16 @@ pub struct ClientConfig {
 impl ClientConfig {
     /// Creates a client group with sticky routing, a 1 s timeout and no retries.
     #[must_use]
-    pub fn new(count: u32, load: Load, mix: WorkloadConfig) -> ClientConfig {
+    pub fn new(count: u32, load: Load, workload: WorkloadConfig) -> ClientConfig {
         ClientConfig {
             count,
             load,
-            mix,
+            workload,
             routing: Routing::Sticky,
-            levels: ConsistencyLevels::default(),
+            consistency: ConsistencyLevels::default(),
             retry: RetryConfig::new(SimDuration::secs(1), 1),
             policies: Vec::new(),
-            place: None,
+            zone: None,
             start: SimDuration::ZERO,
             stop: None,
             failures: FailureRules::default(),
@@ -148,19 +147,16 @@ pub enum Routing {
     /// Always the node with this index. A redirect counts as a rejection.
     Node(u32),
     /// A local replica: client i uses node i modulo the number of nodes. A redirect counts as a rejection.
-    #[serde(alias = "Local")]
-    #[describe(prefer_alias)]
-    Own,
+    #[serde(alias = "Own")]
+    Local,
     /// Like `Local`, but only among the nodes from this index on. Use it when those nodes model a client library that
     /// runs on the client's machine.
-    #[serde(alias = "LocalFrom")]
-    #[describe(prefer_alias)]
-    OwnFrom(u32),
+    #[serde(alias = "OwnFrom")]
+    LocalFrom(u32),
     /// Like `Sticky`, but client i starts at its local replica, node i modulo the number of nodes. Reads and updates
     /// track their nodes separately, so reads stay local while updates go to a leader.
-    #[serde(alias = "StickyLocal")]
-    #[describe(prefer_alias)]
-    Near,
+    #[serde(alias = "Near")]
+    StickyLocal,
     /// Like `Sticky`, but all clients start at the node with this index.
     StickyFrom(u32),
 }

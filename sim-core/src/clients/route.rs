@@ -48,8 +48,8 @@ impl Router {
     pub(crate) fn new(routing: Routing, client: u32, contacts: &Range<u32>, rng: &mut Rng) -> Router {
         let (first_contact, nodes) = (contacts.start.min(contacts.end.saturating_sub(1)), contacts.end);
         let target = Peer::node(match routing {
-            Routing::Own | Routing::Near => client % nodes,
-            Routing::OwnFrom(first) => first + client % (nodes - first),
+            Routing::Local | Routing::StickyLocal => client % nodes,
+            Routing::LocalFrom(first) => first + client % (nodes - first),
             Routing::Node(node) | Routing::StickyFrom(node) => node,
             Routing::RoundRobin => (client + nodes - 1) % nodes,
             Routing::Sticky | Routing::Random => {
@@ -63,13 +63,13 @@ impl Router {
     #[inline(always)]
     pub(crate) fn route(&mut self, op: &Op, draws: RouteDraws) -> Peer {
         match self.routing {
-            Routing::Own | Routing::OwnFrom(_) | Routing::Node(_) => self.target,
+            Routing::Local | Routing::LocalFrom(_) | Routing::Node(_) => self.target,
             Routing::Random => Peer::node(draws.any(self.nodes)),
             Routing::RoundRobin => {
                 self.target = self.next_node(self.target);
                 self.target
             }
-            Routing::Sticky | Routing::Near | Routing::StickyFrom(_) => {
+            Routing::Sticky | Routing::StickyLocal | Routing::StickyFrom(_) => {
                 if op.attempt > 0 {
                     *self.target(op) = self.random_other(op, draws);
                 }
@@ -82,12 +82,12 @@ impl Router {
     /// current node, because no attempt has failed.
     pub(crate) fn route_copy(&mut self, op: &Op, draws: RouteDraws) -> Peer {
         match self.routing {
-            Routing::Own | Routing::OwnFrom(_) | Routing::Node(_) => self.target,
+            Routing::Local | Routing::LocalFrom(_) | Routing::Node(_) => self.target,
             Routing::Random | Routing::RoundRobin => {
                 let chosen = self.route(op, draws);
                 self.untried(op, chosen)
             }
-            Routing::Sticky | Routing::Near | Routing::StickyFrom(_) => {
+            Routing::Sticky | Routing::StickyLocal | Routing::StickyFrom(_) => {
                 let chosen = self.alternative(op, draws);
                 self.untried(op, chosen)
             }
@@ -114,17 +114,17 @@ impl Router {
     /// Returns true if the client follows redirects. Clients pinned to one node do not.
     #[inline]
     pub(crate) fn follows_redirects(&self) -> bool {
-        !matches!(self.routing, Routing::Own | Routing::OwnFrom(_) | Routing::Node(_))
+        !matches!(self.routing, Routing::Local | Routing::LocalFrom(_) | Routing::Node(_))
     }
 
     #[inline]
     fn is_sticky(&self) -> bool {
-        matches!(self.routing, Routing::Sticky | Routing::Near | Routing::StickyFrom(_))
+        matches!(self.routing, Routing::Sticky | Routing::StickyLocal | Routing::StickyFrom(_))
     }
 
     #[inline(always)]
     fn target(&mut self, op: &Op) -> &mut Peer {
-        let is_local = self.routing == Routing::Near && op.is_read_only;
+        let is_local = self.routing == Routing::StickyLocal && op.is_read_only;
         if is_local { &mut self.reads_from } else { &mut self.target }
     }
 

@@ -17,9 +17,8 @@ pub struct Scripted {
     #[serde(default)]
     pub client: u32,
     /// Kind of operation. Default: drawn from `workload`.
-    #[serde(default, skip_serializing_if = "Option::is_none", alias = "operation")]
-    #[describe(prefer_alias)]
-    pub ask: Option<OperationKind>,
+    #[serde(default, skip_serializing_if = "Option::is_none", alias = "ask")]
+    pub operation: Option<OperationKind>,
     /// Key that the operation uses. Default: drawn from `workload`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key: Option<u64>,
@@ -28,16 +27,15 @@ pub struct Scripted {
     pub value: Option<i64>,
     /// Draw the omitted fields with the random numbers of the client's n-th operation, counting from 0. Default: this
     /// operation's index among the client's operations.
-    #[serde(default, skip_serializing_if = "Option::is_none", alias = "rng_index")]
-    #[describe(prefer_alias)]
-    pub draws: Option<u64>,
+    #[serde(default, skip_serializing_if = "Option::is_none", alias = "draws")]
+    pub rng_index: Option<u64>,
 }
 
 impl Scripted {
     /// Creates an operation for the group's first client at time `at`, with all other fields drawn from `workload`.
     #[must_use]
     pub fn new(at: SimDuration) -> Scripted {
-        Scripted { at, client: 0, ask: None, key: None, value: None, draws: None }
+        Scripted { at, client: 0, operation: None, key: None, value: None, rng_index: None }
     }
 
     /// Overrides a generated operation's key and value with the scripted ones, if given.
@@ -78,7 +76,7 @@ pub(crate) fn validate(steps: &[Scripted], clients: u32) -> Result<(), String> {
             step.client
         ));
     }
-    if steps.iter().any(|step| step.ask == Some(OperationKind::Lock)) {
+    if steps.iter().any(|step| step.operation == Some(OperationKind::Lock)) {
         return Err("Script: replace `Lock` with `Acquire` or `Release`".into());
     }
     if steps.windows(2).any(|pair| pair[0].at > pair[1].at) {

@@ -17,8 +17,8 @@ use crate::types::time::SimDuration;
 pub(super) struct GroupText {
     count: u32,
     load: Load,
-    #[serde(rename = "workload", alias = "mix")]
-    mix: WorkloadConfig,
+    #[serde(alias = "mix")]
+    workload: WorkloadConfig,
     #[serde(default)]
     routing: Routing,
     #[serde(default, skip_serializing_if = "ConsistencyLevels::is_empty", alias = "consistency")]
@@ -27,8 +27,8 @@ pub(super) struct GroupText {
     retry: Option<RetryConfig>,
     #[serde(default, skip_serializing_if = "Option::is_none", with = "stated")]
     policies: Option<Vec<Layer>>,
-    #[serde(default, rename = "zone", alias = "place")]
-    place: Option<String>,
+    #[serde(default, alias = "place")]
+    zone: Option<String>,
     #[serde(default)]
     start: SimDuration,
     #[serde(default)]
@@ -64,20 +64,20 @@ mod stated {
 
 impl From<ClientConfig> for GroupText {
     fn from(group: ClientConfig) -> GroupText {
-        let ClientConfig { count, load, mix, routing, levels, retry, policies, place, start, stop, failures } =
+        let ClientConfig { count, load, workload, routing, consistency, retry, policies, zone, start, stop, failures } =
             group;
         let retry = Some(retry).filter(|retry| !retry.is_absent());
         let policies = Some(policies).filter(|policies| !policies.is_empty() || retry.is_none());
-        GroupText { count, load, mix, routing, levels, retry, policies, place, start, stop, failures }
+        GroupText { count, load, workload, routing, levels: consistency, retry, policies, zone, start, stop, failures }
     }
 }
 
 impl From<GroupText> for ClientConfig {
     fn from(text: GroupText) -> ClientConfig {
-        let GroupText { count, load, mix, routing, levels, retry, policies, place, start, stop, failures } =
+        let GroupText { count, load, workload, routing, levels: consistency, retry, policies, zone, start, stop, failures } =
             text;
         let unstated = if policies.is_some() { RetryConfig::absent() } else { DEFAULT_RETRY };
         let (retry, policies) = (retry.unwrap_or(unstated), policies.unwrap_or_default());
-        ClientConfig { count, load, mix, routing, levels, retry, policies, place, start, stop, failures }
+        ClientConfig { count, load, workload, routing, consistency, retry, policies, zone, start, stop, failures }
     }
 }

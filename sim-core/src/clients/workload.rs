@@ -24,8 +24,8 @@ pub struct WorkloadConfig {
     /// Number of keys. 0 for a model with a single object.
     pub keys: u64,
     /// Key distribution. Default: `Uniform`.
-    #[serde(default, rename = "key_distribution", alias = "popularity")]
-    pub popularity: KeyDistribution,
+    #[serde(default, alias = "popularity")]
+    pub key_distribution: KeyDistribution,
     /// How written values are chosen. Default: `Unique`.
     #[serde(default)]
     pub values: Values,
@@ -150,9 +150,8 @@ pub enum Values {
     Below(u32),
     /// Unique negative values. Adding a client group with this setting does not change the values of groups that use
     /// `Unique`.
-    #[serde(alias = "UniqueNegative")]
-    #[describe(prefer_alias)]
-    Apart,
+    #[serde(alias = "Apart")]
+    UniqueNegative,
 }
 
 /// Key distribution: how often operations use each key.
@@ -174,7 +173,7 @@ impl WorkloadConfig {
         WorkloadConfig {
             operations,
             keys,
-            popularity: KeyDistribution::Uniform,
+            key_distribution: KeyDistribution::Uniform,
             values: Values::Unique,
             value_bytes: 0,
         }
@@ -208,7 +207,7 @@ impl WorkloadConfig {
         if self.values == Values::Below(0) {
             return Err("values: Below(n) needs n of at least 1".into());
         }
-        match self.popularity {
+        match self.key_distribution {
             KeyDistribution::Zipf(exponent) if !(exponent.is_finite() && exponent >= 0.0) => Err(format!(
                 "key_distribution: Zipf's exponent is a finite number, 0 or more, found {exponent}"
             )),
@@ -232,7 +231,7 @@ pub(crate) struct Generator {
 impl Generator {
     pub(crate) fn new(mix: WorkloadConfig) -> Generator {
         let total = mix.operations.iter().map(|(_, weight)| weight).sum();
-        let zipf = match mix.popularity {
+        let zipf = match mix.key_distribution {
             KeyDistribution::Uniform => None,
             KeyDistribution::Zipf(exponent) => Some(Zipf::new(mix.keys, exponent)),
         };
@@ -301,13 +300,13 @@ impl Generator {
         let ask = forced_kind.unwrap_or(ask);
         let small = |draw: u64, n: u32| Value::Int((draw % u64::from(n.max(1))) as i64);
         let value = match self.workload.values {
-            Values::Unique | Values::Apart => Value::Int(unique),
+            Values::Unique | Values::UniqueNegative => Value::Int(unique),
             Values::Below(n) => small(to, n),
         };
         let call = match ask {
             OperationKind::Cas => {
                 let from = match self.workload.values {
-                    Values::Unique | Values::Apart => seen(key),
+                    Values::Unique | Values::UniqueNegative => seen(key),
                     Values::Below(n) => small(from, n),
                 };
                 Call::Cas { from, to: value }
@@ -354,7 +353,7 @@ mod tests {
                 (OperationKind::Cas, 0.0),
             ],
             keys: 3,
-            popularity: KeyDistribution::Zipf(1.0),
+            key_distribution: KeyDistribution::Zipf(1.0),
             values: Values::Unique,
             value_bytes: 0,
         }
@@ -388,7 +387,7 @@ mod tests {
         refuse(|m| m.operations.clear());
         refuse(|m| m.operations[0].1 = f64::NAN);
         refuse(|m| m.operations[0].1 = -1.0);
-        refuse(|m| m.popularity = KeyDistribution::Zipf(-1.0));
+        refuse(|m| m.key_distribution = KeyDistribution::Zipf(-1.0));
         refuse(|m| m.operations = vec![(OperationKind::TxnAppend { steps: 0 }, 1.0)]);
     }
 }

@@ -103,8 +103,8 @@ impl Validated {
 /// Returns the zone that each client states, if the model has user nodes and any client states one.
 fn client_zones<'a>(config: &'a WorldConfig<()>, traits: &NodeTraits) -> Option<Vec<Option<&'a str>>> {
     let groups = config.clients.iter();
-    (traits.users.count > 0 && groups.clone().any(|group| group.place.is_some()))
-        .then(|| groups.flat_map(|group| (0..group.count).map(|_| group.place.as_deref())).collect())
+    (traits.users.count > 0 && groups.clone().any(|group| group.zone.is_some()))
+        .then(|| groups.flat_map(|group| (0..group.count).map(|_| group.zone.as_deref())).collect())
 }
 
 impl Core {

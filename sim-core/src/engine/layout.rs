@@ -120,7 +120,7 @@ impl Layout<'_> {
         }
         let mut clients = Vec::new();
         for (i, group) in self.clients.iter().enumerate() {
-            let fixed = match &group.place {
+            let fixed = match &group.zone {
                 Some(name) => Some(resolve_zone(topology, name, || format!("clients[{i}].zone"))?),
                 None => None,
             };
@@ -154,14 +154,14 @@ impl Layout<'_> {
         let placement = self.placement()?;
         for (i, clients) in self.clients.iter().enumerate() {
             let at = |field: &str| format!("clients[{i}].{field}");
-            clients.mix.validate().map_err(fail(at("workload")))?;
+            clients.workload.validate().map_err(fail(at("workload")))?;
             clients.load.validate().map_err(fail(at("load")))?;
             if let Load::Script(steps) = &clients.load {
                 script::validate(steps, clients.count).map_err(fail(at("load")))?;
             }
             clients.validate_retry().map_err(|(field, reason)| fail(at(&field))(reason))?;
-            clients.levels.validate().map_err(fail(at("levels")))?;
-            if let Routing::Node(node) | Routing::OwnFrom(node) | Routing::StickyFrom(node) = clients.routing
+            clients.consistency.validate().map_err(fail(at("levels")))?;
+            if let Routing::Node(node) | Routing::LocalFrom(node) | Routing::StickyFrom(node) = clients.routing
                 && node >= self.node_count()
             {
                 let last = self.node_count() - 1;

@@ -243,7 +243,7 @@ impl Core {
         let roaming = user.zip(transit.process).and_then(|(user, process)| {
             let (client, _) = self.clients.owner(process);
             let zone = || self.network.zone_of(Peer::client(client as u32));
-            self.clients.config(client).place.is_some().then(|| (user, zone()))
+            self.clients.config(client).zone.is_some().then(|| (user, zone()))
         });
         Route { link, roaming }
     }

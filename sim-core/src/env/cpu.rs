@@ -26,9 +26,8 @@ pub struct ProcessorConfig {
     pub overflow: Overflow,
     /// Run timers at once and at no cost, as on a dedicated thread. An overloaded node then times out on schedule,
     /// while its messages still wait in the inbox. Default: false.
-    #[serde(alias = "dedicated_timer_thread")]
-    #[describe(prefer_alias)]
-    pub timers_apart: bool,
+    #[serde(alias = "timers_apart")]
+    pub dedicated_timer_thread: bool,
     /// Service time of a message. Default: 0.
     pub message: Distribution,
     /// Service time of a timer. Default: 0.
@@ -36,9 +35,8 @@ pub struct ProcessorConfig {
     /// Service time of a client's request. Default: 0.
     pub request: Distribution,
     /// Service time of a disk completion. Default: 0.
-    #[serde(alias = "sync_completion")]
-    #[describe(prefer_alias)]
-    pub synced: Distribution,
+    #[serde(alias = "synced")]
+    pub sync_completion: Distribution,
 }
 
 /// Action on a client request when the inbox is full.
@@ -58,11 +56,11 @@ impl Default for ProcessorConfig {
             workers: 1,
             inbox: None,
             overflow: Overflow::Drop,
-            timers_apart: false,
+            dedicated_timer_thread: false,
             message: Distribution::ZERO,
             timer: Distribution::ZERO,
             request: Distribution::ZERO,
-            synced: Distribution::ZERO,
+            sync_completion: Distribution::ZERO,
         }
     }
 }
@@ -71,7 +69,7 @@ impl ProcessorConfig {
     /// Returns true if all service times are zero, so nothing ever queues.
     #[must_use]
     pub fn is_free(&self) -> bool {
-        [&self.message, &self.timer, &self.request, &self.synced]
+        [&self.message, &self.timer, &self.request, &self.sync_completion]
             .iter()
             .all(|cost| **cost == Distribution::ZERO)
     }
@@ -91,7 +89,7 @@ impl ProcessorConfig {
             ("message", &self.message),
             ("timer", &self.timer),
             ("request", &self.request),
-            ("synced", &self.synced),
+            ("synced", &self.sync_completion),
         ] {
             cost.validate().map_err(|reason| format!("{name}: {reason}"))?;
         }

@@ -44,9 +44,8 @@ pub enum Fault {
         #[serde(default = "whole")]
         share: Ratio,
         /// Block only this kind of message. Default: all kinds.
-        #[serde(default, alias = "message_kind")]
-        #[describe(prefer_alias)]
-        only: Option<String>,
+        #[serde(default, alias = "only")]
+        message_kind: Option<String>,
     },
     /// Links to and from the targets lose this share of messages.
     Loss(Ratio),
@@ -107,16 +106,14 @@ pub enum Fault {
     /// With this probability, the targets take legal but rare code paths, such as a small batch, an early timeout or an
     /// extra retry (like FoundationDB's BUGGIFY). A correct system tolerates this. Each path taken is recorded as a
     /// mark.
-    #[serde(alias = "Buggify")]
-    #[describe(prefer_alias)]
-    Unusual(Ratio),
+    #[serde(alias = "Unusual")]
+    Buggify(Ratio),
     /// A Byzantine fault: the targets send false messages to other nodes. Their own state and their replies to clients
     /// stay correct.
     Lie {
         /// Kind of Byzantine behavior.
-        #[serde(alias = "kind")]
-        #[describe(prefer_alias)]
-        how: ByzantineMode,
+        #[serde(alias = "how")]
+        kind: ByzantineMode,
         /// Share of messages affected. Default: 100%.
         #[serde(default = "whole")]
         share: Ratio,
@@ -290,7 +287,7 @@ impl Fault {
             | Fault::Partition { share, .. }
             | Fault::Stale(share)
             | Fault::HotKey(share)
-            | Fault::Unusual(share)
+            | Fault::Buggify(share)
             | Fault::Errors(share)
             | Fault::Lie { share, .. }
                 if share.get() <= 0.0 =>

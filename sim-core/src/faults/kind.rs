@@ -102,7 +102,7 @@ fault_kinds! {
     Misdirect: Machine, "sectors of the disk are overwritten with other sectors";
     Stale: Machine, "disk sectors revert to their contents from when the fault began";
     HotKey: Traffic, "a share of the clients' operations is of one kind and on one key";
-    Unusual: Traffic, "the target takes legal but rare code paths: small batches, early timeouts";
+    Buggify: Traffic, "the target takes legal but rare code paths: small batches, early timeouts";
     Lie: Traffic, "the target lies to other nodes: Replay old messages, Forge the sender, or Equivocate";
     Errors: Process, "the target answers a share of requests with an error";
     DiskFull: Machine, "a real server's disk has no free space";

@@ -20,26 +20,24 @@ pub struct PlannedFault {
     /// Fault to inject.
     pub fault: Fault,
     /// Duration of the fault. Default: until all faults heal, at the end of `run.duration`.
-    #[serde(default, alias = "duration")]
-    #[describe(prefer_alias)]
-    pub lasts: Option<Distribution>,
+    #[serde(default, alias = "lasts")]
+    pub duration: Option<Distribution>,
     /// Event that ends the fault early, before `duration` has elapsed. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until: Option<TriggerCondition>,
     /// Probability that a run includes this fault. With several such faults, each seed tests a different subset (swarm
     /// testing). Default: 100%.
-    #[serde(default = "always", alias = "probability")]
-    #[describe(prefer_alias)]
-    pub swarm: Ratio,
+    #[serde(default = "always", alias = "swarm")]
+    pub probability: Ratio,
     /// Minimum number of nodes to keep running. Crashes, restarts and pauses skip any target that would leave fewer.
     /// Faults that destroy disk data leave this many nodes with an intact copy, meaning one that was never damaged or
     /// has caught up since. Default: 0.
-    #[serde(default, rename = "min_running", alias = "keep_up")]
-    pub keep_up: u32,
+    #[serde(default, alias = "keep_up")]
+    pub min_running: u32,
     /// Time for which no fault of the plan must have been active before an injection. An injection that would come
     /// earlier, or during another fault, is skipped. With 0, nothing is skipped. Default: 0.
-    #[serde(default, skip_serializing_if = "is_zero", rename = "quiet_period", alias = "calm")]
-    pub calm: SimDuration,
+    #[serde(default, skip_serializing_if = "is_zero", alias = "calm")]
+    pub quiet_period: SimDuration,
     /// Id that selects this fault's random stream. Set it to keep the fault's times, targets and durations when other
     /// faults are added or removed. Default: the fault's index in the list, from 0.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -64,11 +62,11 @@ impl PlannedFault {
             when,
             target,
             fault,
-            lasts: duration,
+            duration,
             until,
-            swarm: probability,
-            keep_up: min_running,
-            calm: quiet_period,
+            probability,
+            min_running,
+            quiet_period,
             id,
         }
     }
@@ -76,22 +74,22 @@ impl PlannedFault {
     /// Sets a fixed duration for the fault.
     #[must_use]
     pub fn lasting(self, span: SimDuration) -> PlannedFault {
-        PlannedFault { lasts: Some(Distribution::Fixed(span)), ..self }
+        PlannedFault { duration: Some(Distribution::Fixed(span)), ..self }
     }
 }
 
 impl From<PlannedFault> for FaultSpec {
     fn from(planned: PlannedFault) -> FaultSpec {
-        let PlannedFault { when, target, fault, lasts, until, swarm, keep_up, calm, id } = planned;
+        let PlannedFault { when, target, fault, duration, until, probability, min_running, quiet_period, id } = planned;
         FaultSpec {
             when,
             target,
             fault,
-            duration: lasts,
+            duration,
             until,
-            probability: swarm,
-            min_running: keep_up,
-            quiet_period: calm,
+            probability,
+            min_running,
+            quiet_period,
             id,
         }
     }

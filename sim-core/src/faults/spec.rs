@@ -69,7 +69,7 @@ impl FaultSpec {
         let invalid = |field, message| InvalidFault { field, message };
         self.when.validate().map_err(|reason| invalid("when", reason))?;
         let asks = self.when.events().iter().find_map(|event| match event {
-            TriggerCondition::Asks(name) => Some(name),
+            TriggerCondition::Invokes(name) => Some(name),
             _ => None,
         });
         if let Some(name) = asks

@@ -94,18 +94,16 @@ pub enum TriggerCondition {
     Crashes,
     /// The named client starts a new operation: `Invokes("c0")` for the first client. The target `Cause` is the node
     /// that receives the operation. With `skip: 4`, the fault waits for the client's fifth operation.
-    #[serde(alias = "Invokes")]
-    #[describe(prefer_alias)]
-    Asks(String),
+    #[serde(alias = "Asks")]
+    Invokes(String),
     /// A node sends a message of this kind to another node: `Sends("append")`.
     Sends(String),
     /// A node receives a message of this kind.
     Receives(String),
     /// A node replies to a client that its operation is done. In a replicated system, the entry is committed by then.
     /// Of real servers, the target `Cause` is the server that has answered, wherever the client runs.
-    #[serde(alias = "Replies")]
-    #[describe(prefer_alias)]
-    Answers,
+    #[serde(alias = "Answers")]
+    Replies,
     /// A node begins to sync its disk. With `skip: 4`, a crash interrupts the fifth sync.
     Syncs,
     /// A node logs a line that contains this text, in which `*` stands for any characters: `Logs("term * is over")`.

@@ -50,7 +50,7 @@ impl Vocabulary {
             let role = self.split_role(name).map_or(name.as_str(), |(_, role)| role);
             self.check_role(&format!("{path}.target"), role)?;
         }
-        if let Fault::Partition { only: Some(name), .. } = &line.fault {
+        if let Fault::Partition { message_kind: Some(name), .. } = &line.fault {
             require_known(
                 &format!("{path}.fault"),
                 name,
@@ -71,10 +71,10 @@ impl Vocabulary {
             }
             TriggerCondition::Boots
             | TriggerCondition::Crashes
-            | TriggerCondition::Asks(_)
+            | TriggerCondition::Invokes(_)
             | TriggerCondition::Syncs
             | TriggerCondition::Logs(_)
-            | TriggerCondition::Answers => Ok(()),
+            | TriggerCondition::Replies => Ok(()),
         }
     }
 

@@ -21,9 +21,8 @@ use crate::types::units::Ratio;
 #[serde(deny_unknown_fields)]
 pub struct BreakerConfig {
     /// Condition that opens the breaker.
-    #[serde(alias = "opens_when")]
-    #[describe(prefer_alias)]
-    pub trips: TripCondition,
+    #[serde(alias = "trips")]
+    pub opens_when: TripCondition,
     /// Time that the breaker stays open before it lets probes through. Must be above 0.
     pub open_for: SimDuration,
     /// Number of probes allowed while the breaker is half-open; at least 1. With `Consecutive`, all must succeed to
@@ -45,24 +44,21 @@ pub enum TripCondition {
         /// Number of recent calls in the sliding window.
         window: u32,
         /// Minimum number of calls. With fewer, the breaker stays closed.
-        #[serde(alias = "minimum_calls")]
-        #[describe(prefer_alias)]
-        least: u32,
+        #[serde(alias = "least")]
+        minimum_calls: u32,
     },
     /// Open when the failure rate or the slow-call rate of the most recent calls is too high.
     Slow {
         /// Latency above which a call is slow.
-        #[serde(alias = "slow_call_threshold")]
-        #[describe(prefer_alias)]
-        slower: SimDuration,
+        #[serde(alias = "slower")]
+        slow_call_threshold: SimDuration,
         /// Failure rate or slow-call rate at which the breaker opens. The two rates are measured separately.
         share: Ratio,
         /// Number of recent calls in the sliding window.
         window: u32,
         /// Minimum number of calls. With fewer, the breaker stays closed.
-        #[serde(alias = "minimum_calls")]
-        #[describe(prefer_alias)]
-        least: u32,
+        #[serde(alias = "least")]
+        minimum_calls: u32,
     },
     /// Open when the failure rate or the slow-call rate within a time window is too high.
     Within {
@@ -71,13 +67,11 @@ pub enum TripCondition {
         /// Failure rate or slow-call rate at which the breaker opens. The two rates are measured separately.
         share: Ratio,
         /// Minimum number of calls in the window. With fewer, the breaker stays closed.
-        #[serde(alias = "minimum_calls")]
-        #[describe(prefer_alias)]
-        least: u32,
+        #[serde(alias = "least")]
+        minimum_calls: u32,
         /// Latency above which a call is slow. Default: none, so only failures count.
-        #[serde(default, alias = "slow_call_threshold")]
-        #[describe(prefer_alias)]
-        slower: Option<SimDuration>,
+        #[serde(default, alias = "slower")]
+        slow_call_threshold: Option<SimDuration>,
     },
 }
 
@@ -188,16 +182,16 @@ impl CallCounts {
 
 impl From<BreakerConfig> for Rules {
     fn from(config: BreakerConfig) -> Rules {
-        let (in_a_row, window, share, min, slower) = match config.trips {
+        let (in_a_row, window, share, min, slow_call_threshold) = match config.opens_when {
             TripCondition::Consecutive(limit) => (Some(limit), Window::Calls(1), Ratio::ONE, 1, None),
-            TripCondition::Rate { share, window, least: min } => {
+            TripCondition::Rate { share, window, minimum_calls: min } => {
                 (None, Window::Calls(window), share, min, None)
             }
-            TripCondition::Slow { slower, share, window, least: min } => {
-                (None, Window::Calls(window), share, min, Some(slower))
+            TripCondition::Slow { slow_call_threshold, share, window, minimum_calls: min } => {
+                (None, Window::Calls(window), share, min, Some(slow_call_threshold))
             }
-            TripCondition::Within { window, share, least: min, slower } => {
-                (None, Window::Steps(10, SimDuration(window.0 / 10)), share, min, slower)
+            TripCondition::Within { window, share, minimum_calls: min, slow_call_threshold } => {
+                (None, Window::Steps(10, SimDuration(window.0 / 10)), share, min, slow_call_threshold)
             }
         };
         Rules {
@@ -206,7 +200,7 @@ impl From<BreakerConfig> for Rules {
             min_calls: min,
             failure_threshold: share.get(),
             slow_threshold: share.get(),
-            slower: slower.unwrap_or(SimDuration::FOREVER),
+            slower: slow_call_threshold.unwrap_or(SimDuration::FOREVER),
             open_for: config.open_for,
             probes: config.probes,
             counts_late_replies: false,
@@ -248,13 +242,13 @@ impl BreakerConfig {
         if self.open_for == SimDuration::ZERO {
             return Err("open_for: must be above 0".into());
         }
-        match self.trips {
-            TripCondition::Within { window, least: min, .. } if window < SimDuration(10) || min == 0 => {
+        match self.opens_when {
+            TripCondition::Within { window, minimum_calls: min, .. } if window < SimDuration(10) || min == 0 => {
                 Err("opens_when: Within requires `window` above 0 and `minimum_calls` of 1 or more".into())
             }
             TripCondition::Consecutive(0) => Err("opens_when: Consecutive(n) needs n of at least 1".into()),
-            TripCondition::Rate { window, least: min, .. }
-            | TripCondition::Slow { window, least: min, .. }
+            TripCondition::Rate { window, minimum_calls: min, .. }
+            | TripCondition::Slow { window, minimum_calls: min, .. }
                 if window == 0 || min == 0 || min > window =>
             {
                 Err(format!("opens_when: minimum_calls ({min}) is at least 1 and at most window ({window})"))
@@ -406,8 +400,8 @@ mod tests {
     /// Runs `script` on a breaker, one character per step: `+` is a success, `-` a failure, `~` a slow success and `.`
     /// a pause of one second. A call happens only if the breaker admits it. `expected` has the state after each step:
     /// `c` (closed), `o` (open) or `h` (half-open).
-    fn check(trips: TripCondition, script: &str, expected: &str) {
-        let mut breaker = Breaker::new(BreakerConfig { trips, open_for: SimDuration::secs(2), probes: 2 });
+    fn check(opens_when: TripCondition, script: &str, expected: &str) {
+        let mut breaker = Breaker::new(BreakerConfig { opens_when, open_for: SimDuration::secs(2), probes: 2 });
         let mut now = Time::ZERO;
         let states: String = script
             .chars()
@@ -455,7 +449,7 @@ mod tests {
     #[test]
     fn a_probe_that_is_forgotten_makes_room_for_another() {
         let config =
-            BreakerConfig { trips: TripCondition::Consecutive(1), open_for: SimDuration::secs(1), probes: 1 };
+            BreakerConfig { opens_when: TripCondition::Consecutive(1), open_for: SimDuration::secs(1), probes: 1 };
         let mut breaker = Breaker::new(config);
         breaker.ended(false, SimDuration::ZERO, Time::ZERO);
         let later = Time::ZERO + SimDuration::secs(1);
@@ -467,7 +461,7 @@ mod tests {
     #[test]
     fn an_answer_to_a_call_from_before_it_opened_is_no_probes() {
         let config =
-            BreakerConfig { trips: TripCondition::Consecutive(1), open_for: SimDuration::secs(1), probes: 1 };
+            BreakerConfig { opens_when: TripCondition::Consecutive(1), open_for: SimDuration::secs(1), probes: 1 };
         let mut breaker = Breaker::new(config);
         let at = |ms: u64| Time::ZERO + SimDuration::ms(ms);
         assert!(breaker.admit(at(0)) && breaker.admit(at(100)));

@@ -24,9 +24,8 @@ pub struct LeakyBucketConfig {
     /// Rate at which calls leave the bucket, evenly spaced.
     pub rate: Rate,
     /// Maximum number of waiting calls. Further calls are rejected.
-    #[serde(alias = "max_queued")]
-    #[describe(prefer_alias)]
-    pub holds: u32,
+    #[serde(alias = "holds")]
+    pub max_queued: u32,
 }
 
 /// A token bucket's runtime state.
@@ -88,7 +87,7 @@ impl LeakyBucket {
         let step = self.config.rate.interval();
         let leaves = self.last.map_or(now, |last| last + step).max(now);
         let wait = leaves.since(now);
-        if wait.0 > step.0.saturating_mul(u64::from(self.config.holds)) {
+        if wait.0 > step.0.saturating_mul(u64::from(self.config.max_queued)) {
             return None;
         }
         self.last = Some(leaves);
@@ -114,7 +113,7 @@ mod tests {
     #[test]
     fn a_leaky_bucket_spaces_calls_out_and_turns_the_rest_away() {
         let rate = Rate::per_second(10.0).expect("a rate");
-        let mut bucket = LeakyBucket::new(LeakyBucketConfig { rate, holds: 2 });
+        let mut bucket = LeakyBucket::new(LeakyBucketConfig { rate, max_queued: 2 });
         let waits: Vec<Option<SimDuration>> = (0..4).map(|_| bucket.take(Time::ZERO)).collect();
         assert_eq!(
             waits,

@@ -53,9 +53,8 @@ pub enum BudgetConfig {
     /// Failure-rate limit: no retries while the share of failures among all calls so far exceeds `at_most`.
     FailureRate {
         /// Maximum share of failures: 0.1 for 10%.
-        #[serde(alias = "max_share")]
-        #[describe(prefer_alias)]
-        at_most: f64,
+        #[serde(alias = "at_most")]
+        max_share: f64,
     },
     /// Sliding window, as in Finagle: each first attempt earns a fraction of a retry, on top of a fixed allowance per
     /// second.
@@ -65,9 +64,8 @@ pub enum BudgetConfig {
         /// Retries earned by each first attempt. Finagle uses 0.2.
         share: f64,
         /// Retries per second that are always allowed. Finagle uses 10.
-        #[serde(alias = "min_retries_per_second")]
-        #[describe(prefer_alias)]
-        floor: f64,
+        #[serde(alias = "floor")]
+        min_retries_per_second: f64,
     },
 }
 
@@ -116,11 +114,11 @@ impl BudgetConfig {
                 [("max_tokens", *max_tokens), ("token_ratio", *token_ratio)]
             }
             BudgetConfig::AwsSdk { .. } => return Ok(()),
-            BudgetConfig::FailureRate { at_most } => [("max_share", *at_most), ("max_share", *at_most)],
+            BudgetConfig::FailureRate { max_share } => [("max_share", *max_share), ("max_share", *max_share)],
             BudgetConfig::Window { ttl, .. } if *ttl < SimDuration(10) => {
                 return Err("ttl: must be above 0".into());
             }
-            BudgetConfig::Window { share, floor, .. } => [("share", *share), ("floor", *floor)],
+            BudgetConfig::Window { share, min_retries_per_second, .. } => [("share", *share), ("floor", *min_retries_per_second)],
         };
         match fields.into_iter().find(|(_, value)| !(value.is_finite() && *value >= 0.0)) {
             Some((name, value)) => Err(format!("{name}: a finite number, 0 or more, found {value}")),
@@ -210,10 +208,10 @@ impl RetryBudget {
                 self.tokens -= if enough { cost } else { 0.0 };
                 enough
             }
-            BudgetConfig::Window { ttl, floor, .. } => {
+            BudgetConfig::Window { ttl, min_retries_per_second, .. } => {
                 self.add_to_window(ttl, 0.0, now);
                 let balance: f64 = self.buckets.iter().map(|(_, sum)| sum).sum();
-                let enough = balance + floor * ttl.as_secs_f64() >= 1.0;
+                let enough = balance + min_retries_per_second * ttl.as_secs_f64() >= 1.0;
                 if enough {
                     self.add_to_window(ttl, -1.0, now);
                 }
@@ -227,7 +225,7 @@ impl RetryBudget {
                 enough
             }
             BudgetConfig::Grpc { max_tokens, .. } => self.tokens > max_tokens / 2.0,
-            BudgetConfig::FailureRate { at_most } => self.failures <= at_most * self.calls.max(1.0),
+            BudgetConfig::FailureRate { max_share } => self.failures <= max_share * self.calls.max(1.0),
         }
     }
 }

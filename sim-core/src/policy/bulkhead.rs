@@ -12,14 +12,13 @@ use crate::types::describe::Describe;
 #[serde(deny_unknown_fields)]
 pub struct BulkheadConfig {
     /// Maximum number of concurrent calls, at least 1.
-    #[serde(rename = "concurrency", alias = "places")]
+    #[serde(alias = "places")]
     #[describe(size)]
-    pub places: u32,
+    pub concurrency: u32,
     /// Maximum number of calls that wait for a free slot. Further calls are rejected. A `Timeout` around the bulkhead
     /// limits the wait. Default: 0.
-    #[serde(default, alias = "max_queued")]
-    #[describe(prefer_alias)]
-    pub waiting: u32,
+    #[serde(default, alias = "waiting")]
+    pub max_queued: u32,
 }
 
 /// A bulkhead's runtime state. Calls are identified by numeric ids.
@@ -45,7 +44,7 @@ impl BulkheadConfig {
     /// Creates settings for the given number of concurrent calls and no queue.
     #[must_use]
     pub fn new(slots: u32) -> BulkheadConfig {
-        BulkheadConfig { places: slots, waiting: 0 }
+        BulkheadConfig { concurrency: slots, max_queued: 0 }
     }
 
     /// Validates the settings.
@@ -53,7 +52,7 @@ impl BulkheadConfig {
     /// # Errors
     /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
-        if self.places == 0 { Err("Bulkhead: concurrency: at least 1".into()) } else { Ok(()) }
+        if self.concurrency == 0 { Err("Bulkhead: concurrency: at least 1".into()) } else { Ok(()) }
     }
 }
 
@@ -65,10 +64,10 @@ impl Bulkhead {
     }
     /// Admits, queues or rejects a call.
     pub fn enter(&mut self, call_id: u32) -> BulkheadAdmission {
-        if self.active < self.config.places {
+        if self.active < self.config.concurrency {
             self.active += 1;
             BulkheadAdmission::Held
-        } else if self.waiting.len() < self.config.waiting as usize {
+        } else if self.waiting.len() < self.config.max_queued as usize {
             self.waiting.push_back(call_id);
             BulkheadAdmission::Waits
         } else {
@@ -86,7 +85,7 @@ impl Bulkhead {
     /// Gives a free slot to the oldest waiting call and returns its id. `None` if no slot is free or no call is
     /// waiting.
     pub fn admit_next(&mut self) -> Option<u32> {
-        if self.active >= self.config.places {
+        if self.active >= self.config.concurrency {
             return None;
         }
         let call_id = self.waiting.pop_front()?;

@@ -19,13 +19,11 @@ pub struct LimitConfig {
     /// Initial limit.
     pub initial: u32,
     /// Minimum limit. Default: 1.
-    #[serde(default = "one", alias = "min")]
-    #[describe(prefer_alias)]
-    pub least: u32,
+    #[serde(default = "one", alias = "least")]
+    pub min: u32,
     /// Maximum limit.
-    #[serde(alias = "max")]
-    #[describe(prefer_alias)]
-    pub most: u32,
+    #[serde(alias = "most")]
+    pub max: u32,
 }
 
 /// Algorithm that adjusts a concurrency limit.
@@ -36,13 +34,11 @@ pub enum Rule {
     /// after n successes. The limit shrinks after a failure or a slow call.
     Aimd {
         /// Factor of each decrease, from 0.1 to 0.999; typically 0.9.
-        #[serde(alias = "backoff_ratio")]
-        #[describe(prefer_alias)]
-        back_off: f64,
+        #[serde(alias = "back_off")]
+        backoff_ratio: f64,
         /// Latency above which a call counts as failed.
-        #[serde(alias = "slow_call_threshold")]
-        #[describe(prefer_alias)]
-        slower: SimDuration,
+        #[serde(alias = "slower")]
+        slow_call_threshold: SimDuration,
     },
     /// Shrink the limit when latency rises above its long-term average, like `Gradient2Limit` in Netflix's
     /// concurrency-limits.
@@ -88,7 +84,7 @@ impl LimitConfig {
     /// Creates settings for a limit that starts at `initial` and has a minimum of 1.
     #[must_use]
     pub fn new(rule: Rule, initial: u32, max: u32) -> LimitConfig {
-        LimitConfig { rule, initial, least: one(), most: max }
+        LimitConfig { rule, initial, min: one(), max }
     }
 
     /// Validates the settings.
@@ -96,14 +92,14 @@ impl LimitConfig {
     /// # Errors
     /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
-        if self.least == 0 || self.initial < self.least || self.most < self.initial {
+        if self.min == 0 || self.initial < self.min || self.max < self.initial {
             return Err(format!(
                 "min ({}), initial ({}) and max ({}) must be in ascending order and at least 1",
-                self.least, self.initial, self.most
+                self.min, self.initial, self.max
             ));
         }
         let (name, value, range) = match self.rule {
-            Rule::Aimd { back_off, .. } => ("backoff_ratio", back_off, 0.1..=0.999),
+            Rule::Aimd { backoff_ratio, .. } => ("backoff_ratio", backoff_ratio, 0.1..=0.999),
             Rule::Gradient { tolerance, smoothing } if (0.001..=1.0).contains(&smoothing) => {
                 ("tolerance", tolerance, 1.0..=100.0)
             }
@@ -131,16 +127,16 @@ impl Limit {
     #[must_use]
     pub fn new(config: LimitConfig) -> Limit {
         let algorithm = match config.rule {
-            Rule::Aimd { back_off, slower } => Algorithm::Aimd { back_off, slower },
+            Rule::Aimd { backoff_ratio, slow_call_threshold } => Algorithm::Aimd { back_off: backoff_ratio, slower: slow_call_threshold },
             Rule::Gradient { tolerance, smoothing } => {
                 Algorithm::Gradient2(Gradient2::new(tolerance, smoothing, 4, 600))
             }
             Rule::Vegas { alpha, beta } => {
                 let (alpha, beta) = (Bound::Logarithms(alpha), Bound::Logarithms(beta));
-                Algorithm::Vegas(Vegas::new(alpha, beta, 1.0, config.most, 30))
+                Algorithm::Vegas(Vegas::new(alpha, beta, 1.0, config.max, 30))
             }
         };
-        let (least, most) = (f64::from(config.least), f64::from(config.most));
+        let (least, most) = (f64::from(config.min), f64::from(config.max));
         Limit { algorithm, min: least, max: most, limit: f64::from(config.initial), in_flight: 0 }
     }
     /// Creates a limit from settings in the format of Netflix's concurrency-limits library.
@@ -230,7 +226,7 @@ mod tests {
     /// Limit at which the rule settles, for a server with ten workers and 10 ms per call in a closed loop. Latency is
     /// proportional to the number of calls in flight.
     fn settles(rule: Rule) -> u32 {
-        let mut limit = Limit::new(LimitConfig { rule, initial: 20, least: 1, most: 1000 });
+        let mut limit = Limit::new(LimitConfig { rule, initial: 20, min: 1, max: 1000 });
         for _ in 0..20_000 {
             while limit.enter() {}
             let load = f64::from(limit.in_flight()) / 10.0;
@@ -248,7 +244,7 @@ mod tests {
     #[test]
     fn a_gradient_shrinks_when_latency_jumps() {
         let rule = Rule::Gradient { tolerance: 1.5, smoothing: 0.2 };
-        let mut limit = Limit::new(LimitConfig { rule, initial: 100, least: 1, most: 200 });
+        let mut limit = Limit::new(LimitConfig { rule, initial: 100, min: 1, max: 200 });
         let mut drive = |ms: u64, times: u32| {
             for _ in 0..times {
                 while limit.enter() {}
@@ -266,7 +262,7 @@ mod tests {
             Rule::Aimd { back_off: 0.5, slower: SimDuration::secs(1) },
             Rule::Vegas { alpha: 3.0, beta: 6.0 },
         ] {
-            let mut limit = Limit::new(LimitConfig { rule, initial: 50, least: 1, most: 100 });
+            let mut limit = Limit::new(LimitConfig { rule, initial: 50, min: 1, max: 100 });
             for _ in 0..50 {
                 assert!(limit.enter());
                 limit.ended(false, SimDuration::ms(1));
@@ -314,7 +310,7 @@ mod tests {
 
     #[test]
     fn gradient_and_vegas_are_the_librarys() {
-        let of = |rule, min| Limit::new(LimitConfig { rule, initial: 20, least: min, most: 200 });
+        let of = |rule, min| Limit::new(LimitConfig { rule, initial: 20, min, max: 200 });
         let mut pairs = [
             (of(Rule::Gradient { tolerance: 1.5, smoothing: 0.2 }, 20), "Gradient2Limit()"),
             (of(Rule::Vegas { alpha: 3.0, beta: 6.0 }, 1), "VegasLimit(maxConcurrency: 200)"),

@@ -37,9 +37,8 @@ pub enum HedgeDelay {
         /// Percentile: `95%` hedges about 5% of the calls.
         share: Ratio,
         /// Delay to use until 100 latencies have been measured.
-        #[serde(alias = "initial_delay")]
-        #[describe(prefer_alias)]
-        first: SimDuration,
+        #[serde(alias = "first")]
+        initial_delay: SimDuration,
     },
 }
 
@@ -99,7 +98,7 @@ impl Hedge {
         }
         Some(match self.config.after {
             HedgeDelay::Fixed(span) => span,
-            HedgeDelay::Percentile { share, first } => self.window.quantile(share.get()).unwrap_or(first),
+            HedgeDelay::Percentile { share, initial_delay } => self.window.quantile(share.get()).unwrap_or(initial_delay),
         })
     }
     /// Returns true for tied requests, where the first copy to start cancels the other.

@@ -132,7 +132,7 @@ pub fn clients(count: u32, rate: f64, timeout: SimDuration, attempts: u32) -> Cl
         WorkloadConfig {
             operations: vec![(OperationKind::Write, 1.0)],
             keys: 1,
-            popularity: KeyDistribution::Uniform,
+            key_distribution: KeyDistribution::Uniform,
             values: Values::Unique,
             value_bytes: 0,
         },

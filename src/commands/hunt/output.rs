@@ -181,7 +181,7 @@ impl Report<'_> {
         if !kinds.is_empty() {
             let _ = writeln!(text, "    added to faults: {}", Vec::from_iter(kinds).join(", "));
         }
-        let added = bug.capsule.loaded.scenario.changes.iter().skip(self.loaded.scenario.changes.len());
+        let added = bug.capsule.loaded.scenario.interventions.iter().skip(self.loaded.scenario.interventions.len());
         let messages = added.filter(|change| change.message().is_some()).count();
         if messages > 0 {
             let _ =
@@ -257,9 +257,9 @@ impl Report<'_> {
     }
 
     fn skipped_checks(&self) -> Vec<String> {
-        let Scenario { checks, shows, .. } = &self.loaded.scenario;
+        let Scenario { checks, demonstrates, .. } = &self.loaded.scenario;
         let is_sample = matches!(self.extent, SearchScope::Sample);
-        let skipped = checks.iter().filter(|check| !(is_sample && is_hunted(check))).chain(shows);
+        let skipped = checks.iter().filter(|check| !(is_sample && is_hunted(check))).chain(demonstrates);
         skipped.map(|check| check.name()).filter(|name| !judges(self.loaded, name)).collect()
     }
 

@@ -64,7 +64,7 @@ pub(super) fn simulate(
     }
     let run = &mut loaded.scenario.run;
     run.drain = run.drain.max(SimDuration::secs(10));
-    let seconds = (run.duration + run.settle + run.calm).as_secs_f64();
+    let seconds = (run.duration + run.recovery + run.quiet_period).as_secs_f64();
     let (mut prediction, mut caveats, mut runs, mut traces) =
         (Prediction::default(), CaveatTally::default(), 0, 0);
     let mut has_retries = false;
@@ -122,7 +122,7 @@ fn replace_load(loaded: &mut ValidScenario, recorded: &Recorded, seconds: f64) -
     }
     scenario.clients = groups;
     let run = &mut scenario.run;
-    (run.duration, run.settle, run.calm) =
+    (run.duration, run.recovery, run.quiet_period) =
         (SimDuration::from_ns_f64(seconds * 1e9), SimDuration::ZERO, SimDuration::ZERO);
     Ok(())
 }
@@ -132,7 +132,7 @@ fn replace_load(loaded: &mut ValidScenario, recorded: &Recorded, seconds: f64) -
 fn callers(clients: &[ClientConfig], call: u32) -> Vec<(ClientConfig, f64)> {
     let invoke = OperationKind::Invoke(call);
     let share_of_call = |group: &ClientConfig| {
-        let lines = || group.mix.operations.iter();
+        let lines = || group.workload.operations.iter();
         let own: f64 = lines().filter(|(kind, _)| *kind == invoke).map(|(_, weight)| weight).sum();
         (own > 0.0).then(|| own / lines().map(|(_, weight)| weight).sum::<f64>())
     };
@@ -147,7 +147,7 @@ fn callers(clients: &[ClientConfig], call: u32) -> Vec<(ClientConfig, f64)> {
         let rate = each * f64::from(template.count) * share;
         let mut group = template.clone();
         (group.count, group.start, group.stop) = (1, SimDuration::ZERO, None);
-        (group.load, group.mix.operations) = (Load::Replay(Vec::new()), vec![(invoke, 1.0)]);
+        (group.load, group.workload.operations) = (Load::Replay(Vec::new()), vec![(invoke, 1.0)]);
         match callers.iter_mut().find(|(known, _)| *known == group) {
             Some((_, sum)) => *sum += rate,
             None => callers.push((group, rate)),

@@ -63,7 +63,7 @@ fn passes_nearby(capsule: &Capsule, outcome: &Outcome) -> Result<bool, CliError>
     if let Recheck::FailsNearby(found, _) = &state {
         let path = format!("nearby-{}-{}.capsule", &found.loaded.hash[..8], found.seed);
         let path = output::write_numbered(Path::new(&path), &found.to_text())?.display().to_string();
-        say!("squall: {}", found.loaded.scenario.about);
+        say!("squall: {}", found.loaded.scenario.description);
         say!("squall: replay it with: {}", command("replay", &path, &[], None));
     }
     Ok(matches!(state, Recheck::Moved(_)))

@@ -16,20 +16,20 @@ pub fn faults(chosen: &[Nemesis], interval: SimDuration, nodes: u32) -> Vec<Plan
         let kinds = kinds(*nemesis, nodes);
         // Maelstrom's partitions never overlap. A quiet period holds for all faults, so it would starve other kinds.
         let is_alone = chosen.iter().all(|other| other == nemesis);
-        let (calm, turns) = if is_alone { (SimDuration::ms(1), 1.0) } else { (SimDuration::ZERO, 2.0) };
+        let (quiet_period, turns) = if is_alone { (SimDuration::ms(1), 1.0) } else { (SimDuration::ZERO, 2.0) };
         if matches!(nemesis, Nemesis::Partition | Nemesis::OneWay) {
             let shape =
                 if *nemesis == Nemesis::OneWay { PartitionShape::Outbound } else { PartitionShape::Halves };
             // Maelstrom begins a test with a partition.
             let first =
                 PlannedFault::new(Trigger::At(SimDuration::ZERO), Target::One, Fault::partition(shape));
-            plan.push(PlannedFault { lasts: lasts.clone(), ..first });
+            plan.push(PlannedFault { duration: lasts.clone(), ..first });
         }
         let gap = Distribution::Exponential { mean: interval.times(turns * kinds.len() as f64) };
         let when = Trigger::Every { gap, from: SimDuration::ZERO, until: None };
         let line = |(target, fault)| PlannedFault {
-            lasts: lasts.clone(),
-            calm,
+            duration: lasts.clone(),
+            quiet_period,
             ..PlannedFault::new(when.clone(), target, fault)
         };
         plan.extend(kinds.into_iter().map(line));

@@ -53,7 +53,7 @@ pub fn build(options: &TestOptions, bin: &str, additions: &Additions<'_>) -> Res
     };
     let mut scenario = Scenario::new(&about, program, nodes, latency(options), options.time_limit);
     // Latency between clients and nodes would hide anomalies.
-    scenario.network.link.kinds = ["request", "reply"].map(|kind| (kind.into(), Distribution::ZERO)).into();
+    scenario.network.link.latency_by_kind = ["request", "reply"].map(|kind| (kind.into(), Distribution::ZERO)).into();
     scenario.faults = nemesis::faults(&options.nemesis, options.nemesis_interval, nodes);
     if options.rate > 0.0 {
         scenario.clients = clients(options, nodes);
@@ -81,14 +81,14 @@ pub fn build(options: &TestOptions, bin: &str, additions: &Additions<'_>) -> Res
             group.start = start;
             group
         });
-        scenario.run.settle = RECOVERY + length;
+        scenario.run.recovery = RECOVERY + length;
     }
     // The last requests get their time, and so does `init` in a very short test.
     let setup = SimDuration((SETUP_TIMEOUT + MOMENT).0.saturating_sub(scenario.run.schedule().stop_at.0));
     // A node that was killed gets the time in which it must be ready again.
     let kills = scenario.faults.iter().any(|planned| matches!(planned.fault, Fault::Crash(_)));
     let restart = if kills {
-        SimDuration((SETUP_TIMEOUT + MOMENT).0.saturating_sub(scenario.run.settle.0))
+        SimDuration((SETUP_TIMEOUT + MOMENT).0.saturating_sub(scenario.run.recovery.0))
     } else {
         SimDuration::ZERO
     };
@@ -174,7 +174,7 @@ fn closed_loop(mean: SimDuration) -> Load {
 fn group(options: &TestOptions, count: u32, load: Load, mix: WorkloadConfig) -> ClientConfig {
     let retry = RetryConfig::new(timeout(options), 1);
     let mut group = ClientConfig::new(count, load, mix);
-    group.routing = Routing::Own;
+    group.routing = Routing::Local;
     group.retry = retry;
     group
 }

@@ -26,7 +26,7 @@ impl Study {
                 format!(
                     "Lost writes are counted at {:.0} writes/s. An operator promotes a standby in {} (`promotion_time`).",
                     traffic.writes,
-                    in_words(file.promotion)
+                    in_words(file.promotion_time)
                 ),
             ),
             (

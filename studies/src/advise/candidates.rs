@@ -136,8 +136,8 @@ impl<'a> Design<'a> {
     /// Builds the load test: the required load, no failures, and no checks.
     pub(super) fn load_test(&self) -> Result<Scenario, ScenarioError> {
         let test = LoadTest::of(self.requirements);
-        let mut scenario = self.scenario(test.traffic, self.requirements.work)?;
-        scenario.about.push_str(", without a failure");
+        let mut scenario = self.scenario(test.traffic, self.requirements.service_time)?;
+        scenario.description.push_str(", without a failure");
         scenario.run.duration = START + test.warm_up + test.window;
         scenario.run.drain = timeout(&self.sites).times(2.0);
         Ok(scenario)
@@ -146,16 +146,16 @@ impl<'a> Design<'a> {
     /// Builds the failure test, without checks. Processing time is scaled so that nodes are about as busy as under the
     /// required load.
     pub(super) fn failure_test(&self) -> Result<Scenario, ScenarioError> {
-        let (traffic, Requirements { work, cores, .. }) =
+        let (traffic, Requirements { service_time, cores, .. }) =
             (Traffic::during_failures(self.requirements), self.requirements);
         let factor = Traffic::stated(self.requirements).weight() / traffic.weight();
         let mut scenario = if factor > 1.0 {
-            let scaled = work.times(factor / f64::from(*cores)).min(SCALED_WORK_MAX.max(*work));
+            let scaled = service_time.times(factor / f64::from(*cores)).min(SCALED_WORK_MAX.max(*service_time));
             let mut scenario = self.scenario(traffic, scaled)?;
             scenario.cluster.processor.workers = 1;
             scenario
         } else {
-            self.scenario(traffic, work.times(factor))?
+            self.scenario(traffic, service_time.times(factor))?
         };
         let failures = FailurePlan::of(self);
         (scenario.faults, scenario.run.duration) = (failures.lines, failures.at);
@@ -191,7 +191,7 @@ impl<'a> Design<'a> {
     }
 
     fn skipped_promotion(&self) -> SimDuration {
-        SimDuration(self.requirements.promotion.0.saturating_sub(SIMULATED_PROMOTION.0))
+        SimDuration(self.requirements.promotion_time.0.saturating_sub(SIMULATED_PROMOTION.0))
     }
 
     fn scenario(&self, traffic: Traffic, work: SimDuration) -> Result<Scenario, ScenarioError> {
@@ -204,8 +204,8 @@ impl<'a> Design<'a> {
         let mut scenario: Scenario =
             Document::parse(&text, &architecture.name, Scenario::SHAPE, &[])?.read()?;
         let purpose =
-            if requirements.about.is_empty() { String::new() } else { format!("{}: ", requirements.about) };
-        scenario.about = format!("{purpose}{}", self.label());
+            if requirements.description.is_empty() { String::new() } else { format!("{}: ", requirements.description) };
+        scenario.description = format!("{purpose}{}", self.label());
         let cluster = &mut scenario.cluster;
         cluster.disk = DiskConfig {
             sync: Distribution::Uniform { min: SimDuration::us(200), max: SimDuration::ms(2) },
@@ -224,7 +224,7 @@ impl<'a> Design<'a> {
         cluster.prices =
             Some(Prices { node_hour: requirements.prices.node_hour * paid, ..requirements.prices });
         match sites.topology() {
-            Some(topology) => (scenario.network.topology, cluster.places) = (Some(topology), self.zones(all)),
+            Some(topology) => (scenario.network.topology, cluster.zones) = (Some(topology), self.zones(all)),
             None => scenario.network.link = Sites::link(),
         }
         scenario.clients = traffic.clients(requirements);

@@ -70,7 +70,7 @@ impl Study {
             Test::Load => vec![names.mean, names.reads, names.writes, cost::NAME],
             Test::Failure => vec![OUTAGE, LOST],
         };
-        let about = if self.needs.about.is_empty() { "Architectures" } else { &self.needs.about };
+        let about = if self.needs.description.is_empty() { "Architectures" } else { &self.needs.description };
         let seeds = self.plan.seeds.end - self.plan.seeds.start;
         let comparison = format!(
             "// Architectures for the same requirements, as `squall advise` made them.\n(\n    description: {about:?},\n    \

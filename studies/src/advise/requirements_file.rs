@@ -16,9 +16,8 @@ macro_rules! with_shared_fields {
         #[serde(deny_unknown_fields)]
         pub struct $name {
             /// Purpose of the store, in a few words. Default: none.
-            #[serde(default, alias = "description")]
-            #[describe(prefer_alias)]
-            pub about: String,
+            #[serde(default, alias = "about")]
+            pub description: String,
             /// Required consistency of reads.
             pub consistency: Consistency,
             /// Reads per second, over all clients.
@@ -58,9 +57,8 @@ macro_rules! with_shared_fields {
             #[serde(default = "a_thousand")]
             pub value_bytes: u32,
             /// CPU time that a node needs for one request, or one message from another node. Default: 50 µs.
-            #[serde(default = "some_work", alias = "service_time")]
-            #[describe(prefer_alias)]
-            pub work: SimDuration,
+            #[serde(default = "some_work", alias = "work")]
+            pub service_time: SimDuration,
             /// Prices, in any currency. Default: 1 per node-hour, so that the cost equals the number of nodes.
             #[serde(default = "nodes_alone")]
             pub prices: Prices,
@@ -87,9 +85,8 @@ with_shared_fields! {
         #[serde(default)]
         pub witness: Option<String>,
         /// Time that an operator needs to notice a failure and promote a standby, at least 20 s. Default: 10 min.
-        #[serde(default = "ten_minutes", alias = "promotion_time")]
-        #[describe(prefer_alias)]
-        pub promotion: SimDuration,
+        #[serde(default = "ten_minutes", alias = "promotion")]
+        pub promotion_time: SimDuration,
         /// Number of requests and messages that a node handles in parallel. Default: 1.
         #[serde(default = "one")]
         pub cores: u32,
@@ -250,7 +247,7 @@ impl Requirements {
         for (field, span, min, max) in [
             ("downtime", self.downtime, SimDuration::ZERO, SPAN_MAX),
             ("data_loss", self.data_loss, SimDuration::ZERO, SPAN_MAX),
-            ("promotion", self.promotion, SimDuration::secs(20), SPAN_MAX),
+            ("promotion", self.promotion_time, SimDuration::secs(20), SPAN_MAX),
             ("zone_rtt", self.zone_rtt, SimDuration::ZERO, second),
         ] {
             if !(min..=max).contains(&span) {
@@ -308,7 +305,7 @@ impl Requirements {
         let all = self.clone();
         BasicRequirements {
             survives: all.survives.iter().map(basic).collect(),
-            about: all.about,
+            description: all.description,
             consistency: all.consistency,
             reads: all.reads,
             writes: all.writes,
@@ -321,7 +318,7 @@ impl Requirements {
             write_p99: all.write_p99,
             keys: all.keys,
             value_bytes: all.value_bytes,
-            work: all.work,
+            service_time: all.service_time,
             prices: all.prices,
         }
     }
@@ -334,9 +331,9 @@ impl From<BasicRequirements> for Requirements {
             zones: Vec::new(),
             zone_rtt: a_millisecond(),
             witness: None,
-            promotion: ten_minutes(),
+            promotion_time: ten_minutes(),
             cores: one(),
-            about: needs.about,
+            description: needs.description,
             consistency: needs.consistency,
             reads: needs.reads,
             writes: needs.writes,
@@ -349,7 +346,7 @@ impl From<BasicRequirements> for Requirements {
             write_p99: needs.write_p99,
             keys: needs.keys,
             value_bytes: needs.value_bytes,
-            work: needs.work,
+            service_time: needs.service_time,
             prices: needs.prices,
         }
     }

@@ -82,10 +82,10 @@ impl Runner<'_, '_> {
     pub(super) fn verify(&mut self, candidate: usize, worlds: &mut RunTable) {
         let tested = &self.study.plan.candidates[candidate];
         // Change the description so that these runs get separate entries in the run log.
-        let about = format!("{}, with final reads", tested.loaded.scenario.about);
-        let scenario = ValidScenario::of(&tested.label, Scenario { about, ..tested.loaded.scenario.clone() });
+        let description = format!("{}, with final reads", tested.loaded.scenario.description);
+        let scenario = ValidScenario::of(&tested.label, Scenario { description, ..tested.loaded.scenario.clone() });
         let seeds = Seeds::all(self.study.plan.seeds.clone());
-        let spacing = SimDuration::ms(20).max(self.requirements.work.times(10.0));
+        let spacing = SimDuration::ms(20).max(self.requirements.service_time.times(10.0));
         let readings: Vec<(RunKey, RunSummary)> =
             self.campaign.run_by(&[(candidate, &scenario)], &seeds, &|loaded, seed, pulse| {
                 run_with_final_reads(loaded, seed, pulse, spacing)
@@ -242,7 +242,7 @@ fn with_final_reads(scenario: &Scenario, keys: &BTreeSet<u64>, spacing: SimDurat
         let mut group = like.clone();
         group.count = 1;
         group.load = Load::Script((0..).zip(keys).map(read).collect());
-        group.mix = WorkloadConfig::new(vec![(OperationKind::Read, 1.0)], like.mix.keys);
+        group.workload = WorkloadConfig::new(vec![(OperationKind::Read, 1.0)], like.workload.keys);
         group.start = end + QUIET;
         group
     });

@@ -51,7 +51,7 @@ impl LoadTest {
     /// far as the extra load stays negligible.
     pub(super) fn of(requirements: &Requirements) -> LoadTest {
         let (stated, rtt) = (Traffic::stated(requirements), Sites::of(requirements).rtt_max());
-        let idle_window = (SAMPLES * 100.0 * requirements.work.as_secs_f64()).clamp(20.0, 600.0);
+        let idle_window = (SAMPLES * 100.0 * requirements.service_time.as_secs_f64()).clamp(20.0, 600.0);
         let window = SimDuration::from_secs_f64((OPERATIONS_ENOUGH / stated.total()).min(idle_window));
         let window = window.max(SimDuration::ms(250)).max(rtt.times(4.0));
         let negligible = (SAMPLES / idle_window).max(stated.total() / 200.0);
@@ -108,7 +108,7 @@ impl Traffic {
         let count = sites.clients();
         let rate = Rate::per_second(self.total() / f64::from(count)).unwrap_or(requirements.reads);
         let mix = WorkloadConfig {
-            popularity: KeyDistribution::Zipf(1.0),
+            key_distribution: KeyDistribution::Zipf(1.0),
             value_bytes: requirements.value_bytes,
             ..WorkloadConfig::new(
                 vec![(OperationKind::Read, self.reads), (OperationKind::Write, self.writes)],
@@ -124,7 +124,7 @@ impl Traffic {
         let retry = RetryConfig { backoff, ..RetryConfig::new(timeout(&sites), 4) };
         let load = Load::Open { rate, arrivals: Arrivals::default() };
         let mut all = ClientConfig::new(count, load, mix);
-        all.routing = Routing::Near;
+        all.routing = Routing::StickyLocal;
         all.retry = retry;
         all.start = START;
         if sites.topology().is_none() {
@@ -134,7 +134,7 @@ impl Traffic {
             .map(|slot| {
                 let mut group = all.clone();
                 group.count = 1;
-                group.place = Some(sites.zone(slot));
+                group.zone = Some(sites.zone(slot));
                 group
             })
             .collect()

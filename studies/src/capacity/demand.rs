@@ -63,9 +63,9 @@ pub(super) fn counted(loaded: &ValidScenario, seed: u64, start: Time) -> Vec<Dem
         |(index, ((cpu, node), counts))| {
             let times = [
                 mean(&cpu.message),
-                if cpu.timers_apart { 0.0 } else { mean(&cpu.timer) },
+                if cpu.dedicated_timer_thread { 0.0 } else { mean(&cpu.timer) },
                 mean(&cpu.request),
-                mean(&cpu.synced),
+                mean(&cpu.sync_completion),
             ];
             let factor = if counter.slowed.contains(&index) { SLOWDOWN } else { 1.0 };
             let seconds = factor

@@ -107,7 +107,7 @@ impl SteadyLoad {
             (group.start, group.stop) = (timeline.start, None);
         }
         let run = &mut scenario.run;
-        (run.settle, run.calm, run.stop) = (SimDuration::ZERO, SimDuration::ZERO, None);
+        (run.recovery, run.quiet_period, run.stop) = (SimDuration::ZERO, SimDuration::ZERO, None);
         run.duration = timeline.start + timeline.warm_up + timeline.judged;
         // Faults heal when the load ends, so this time only lets late replies arrive.
         run.drain = run.drain.max(DRAIN_MIN);
@@ -118,8 +118,8 @@ impl SteadyLoad {
     pub(super) fn methods(&self, scenario: &Scenario) -> Vec<f64> {
         let mut methods = Vec::new();
         for (group, share) in scenario.clients.iter().zip(&self.shares) {
-            let total: f64 = group.mix.operations.iter().map(|(_, weight)| weight).sum();
-            for (kind, weight) in &group.mix.operations {
+            let total: f64 = group.workload.operations.iter().map(|(_, weight)| weight).sum();
+            for (kind, weight) in &group.workload.operations {
                 let method = if let OperationKind::Invoke(method) = kind { *method as usize } else { 0 };
                 methods.resize(methods.len().max(method + 1), 0.0);
                 methods[method] += share * weight / total;

@@ -76,7 +76,7 @@ impl<'a> Case<'a> {
         let mut loaded = study.healthy.with(&[&lines[..], &overrides].concat())?;
         loaded.scenario.checks.clone_from(&study.objective.checks);
         // The failure lasts as long as the load.
-        loaded.scenario.faults.iter_mut().for_each(|fault| fault.lasts = None);
+        loaded.scenario.faults.iter_mut().for_each(|fault| fault.duration = None);
         Ok(Case { study, day, length, overrides, loaded })
     }
 

@@ -22,7 +22,7 @@ pub const MARGIN: f64 = 0.02;
 
 /// Serializes a candidate's scenario without `about` and `shows`, which do not affect the system.
 fn settings(loaded: &ValidScenario) -> Value {
-    let plain = Scenario { about: String::new(), shows: Vec::new(), ..loaded.scenario.clone() };
+    let plain = Scenario { description: String::new(), demonstrates: Vec::new(), ..loaded.scenario.clone() };
     serde_json::to_value(plain).unwrap_or_default()
 }
 

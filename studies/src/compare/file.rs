@@ -28,9 +28,8 @@ pub const SHAPE: Shape = ComparisonFile::SHAPE;
 struct ComparisonFile {
     /// One sentence that states the question the comparison answers.
     #[expect(dead_code, reason = "every file must say it; listings read it by itself")]
-    #[serde(alias = "description")]
-    #[describe(prefer_alias)]
-    about: String,
+    #[serde(alias = "about")]
+    description: String,
     /// Two or more candidates, or a single candidate combined with `vary`.
     candidates: Vec<CandidateLine>,
     /// Overrides for all candidates: `path=value`.

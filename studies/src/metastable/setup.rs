@@ -122,7 +122,7 @@ impl Setup {
                 ));
             }
         }
-        if base.run.settle + base.run.calm == SimDuration::ZERO {
+        if base.run.recovery + base.run.quiet_period == SimDuration::ZERO {
             return refuse(
                 "run.recovery and run.quiet_period are 0, so there is no time to recover after the trigger; lengthen one of them",
             );
@@ -231,7 +231,7 @@ fn default_duration(base: &Scenario) -> Result<Parameter, ScenarioError> {
         .faults
         .iter()
         .enumerate()
-        .filter_map(|(i, line)| match &line.lasts {
+        .filter_map(|(i, line)| match &line.duration {
             Some(Distribution::Fixed(span)) if *span > SimDuration::ZERO => Some((i, *span)),
             _ => None,
         })
@@ -266,6 +266,6 @@ fn default_load(base: &Scenario) -> Option<Parameter> {
 /// Returns the default recovery condition: at least 95% availability in the quiet period, or after all faults if there
 /// is no quiet period.
 fn default_recovery(base: &Scenario) -> Result<Requirement, ScenarioError> {
-    let metric = if base.run.calm > SimDuration::ZERO { "availability_calm" } else { "availability_after" };
+    let metric = if base.run.quiet_period > SimDuration::ZERO { "availability_calm" } else { "availability_after" };
     format!("{metric}>=0.95").parse().or_else(refuse)
 }

@@ -42,7 +42,7 @@ impl NamedCheck {
         }
         let plain: Vec<CheckSpec> =
             CheckSpec::SHAPE.members().iter().filter_map(|own| read_node(&tree(own.name)?)).collect();
-        let check = scenario.shows.iter().chain(&plain).find(|check| is_meant(check))?;
+        let check = scenario.demonstrates.iter().chain(&plain).find(|check| is_meant(check))?;
         Some(named(check, Some(format!("checks+={}", ron::to_string(erased(check)).ok()?))))
     }
 }

@@ -18,7 +18,7 @@ impl Index<'_> {
 
     pub fn intervention(&self, injection: usize) -> Option<&Change> {
         let index = self.record.faults[injection].line.checked_sub(self.scenario.faults.len())?;
-        self.scenario.changes.get(index)
+        self.scenario.interventions.get(index)
     }
 
     /// Returns all injections of the fault behind `injection`.

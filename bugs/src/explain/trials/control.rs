@@ -124,14 +124,14 @@ impl Controls {
 /// Gives a scenario other random draws from a time on, also where it has chosen later ones itself.
 fn reseeded(scenario: &Scenario, from: SimDuration, seed: u64, round: u64) -> Scenario {
     let mut scenario = scenario.clone();
-    for change in &mut scenario.changes {
+    for change in &mut scenario.interventions {
         if let Change::Reseed { from: own, seed, .. } = change
             && *own >= from
         {
             *seed = seed.wrapping_add(round + 1);
         }
     }
-    scenario.changes.push(Change::Reseed { entity: Entity::All, from, seed: seed.wrapping_add(round + 1) });
+    scenario.interventions.push(Change::Reseed { entity: Entity::All, from, seed: seed.wrapping_add(round + 1) });
     scenario
 }
 

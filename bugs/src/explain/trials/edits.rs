@@ -124,11 +124,11 @@ impl Edit<'_> {
 pub fn remove_line(scenario: &mut Scenario, line: usize) {
     pin_ids(&mut scenario.faults);
     if let Some(index) = line.checked_sub(scenario.faults.len()) {
-        scenario.changes.remove(index);
+        scenario.interventions.remove(index);
         return;
     }
     let id = scenario.faults.remove(line).id;
-    scenario.changes.retain(|change| match change {
+    scenario.interventions.retain(|change| match change {
         Change::End { fault, .. } | Change::Reseed { entity: Entity::Fault(fault), .. } => Some(*fault) != id,
         _ => true,
     });
@@ -149,7 +149,7 @@ fn without_injection(runner: &mut Runner<'_>, injection: usize) -> Option<Pair> 
     // The links that a repeated fault cuts depend on its random draws. Ending one injection at once keeps the others.
     if series.len() > 1 && is_alone && run.planned(injection).is_some_and(is_of_network) {
         let end = Change::End { fault: runner.base.fault_ids()[fault.line], at: SimDuration(fault.at.0 + 1) };
-        return Some(Pair::new(runner.base.clone(), fault.at, |scenario| scenario.changes.push(end)));
+        return Some(Pair::new(runner.base.clone(), fault.at, |scenario| scenario.interventions.push(end)));
     }
     let (base, line) = separated(runner, injection, None)?;
     Some(Pair::new(base, fault.at, |scenario| remove_line(scenario, line)))
@@ -191,7 +191,7 @@ fn separated(runner: &mut Runner<'_>, injection: usize, node: Option<Peer>) -> O
 
 fn softened(runner: &mut Runner<'_>, crashes: Crashes, softer: Softer) -> Option<Pair> {
     let soften = |line: &mut PlannedFault| {
-        if line.fault.is_momentary() && line.lasts.is_none() {
+        if line.fault.is_momentary() && line.duration.is_none() {
             *line = line.clone().lasting(SimDuration(1));
         }
         line.fault = if softer == Softer::Pause { Fault::Pause } else { Fault::Crash(Crash::KeepAll) };
@@ -231,7 +231,7 @@ fn delivery(sent: &Line, after: SimDuration) -> Option<Change> {
 
 fn delivered(base: Scenario, sent: &Line, after: SimDuration) -> Option<Pair> {
     let change = delivery(sent, after)?;
-    Some(Pair::new(base, sent.at, |scenario| scenario.changes.push(change)))
+    Some(Pair::new(base, sent.at, |scenario| scenario.interventions.push(change)))
 }
 
 /// Returns the intervention that causes an arrival, if that is a duplicate.
@@ -249,15 +249,15 @@ fn without_duplicate(runner: &mut Runner<'_>, again: &Line) -> Option<Pair> {
     let own = duplication(run, again)?;
     let mut base = runner.base.clone();
     remove_duplicates(&mut base);
-    base.changes.extend(run.lines.iter().filter_map(|line| duplication(run, line)).take(DUPLICATES_MAX));
-    let omit = |scenario: &mut Scenario| scenario.changes.retain(|other| *other != own);
+    base.interventions.extend(run.lines.iter().filter_map(|line| duplication(run, line)).take(DUPLICATES_MAX));
+    let omit = |scenario: &mut Scenario| scenario.interventions.retain(|other| *other != own);
     runner.repeats(&base).then(|| Pair::new(base, again.at, omit))
 }
 
 fn remove_duplicates(scenario: &mut Scenario) {
     *scenario = with_links(scenario, |link| link.duplicate = Ratio::ZERO);
     remove_faults(scenario, |fault| matches!(fault, Fault::Duplicate(_)));
-    scenario.changes.retain(|change| !matches!(change, Change::Duplicate { .. }));
+    scenario.interventions.retain(|change| !matches!(change, Change::Duplicate { .. }));
 }
 
 fn remove_retries(scenario: &mut Scenario) {

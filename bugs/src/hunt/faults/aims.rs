@@ -65,7 +65,7 @@ impl Aims {
             Event::Crashes => TriggerCondition::Crashes,
             Event::Syncs => TriggerCondition::Syncs,
             Event::Logs(hash) => TriggerCondition::Logs(self.templates[&hash].clone()),
-            Event::Answers => TriggerCondition::Answers,
+            Event::Answers => TriggerCondition::Replies,
         };
         (condition, rng.below(count.clamp(1, 3)) as u32)
     }

@@ -57,7 +57,7 @@ impl<'a> Chaos<'a> {
         if let Some(permissions) = self.servers {
             self.complete_for_servers(permissions, &mut plan, rng);
         } else if rng.chance(0.1) {
-            plan.push(PlannedFault::new(Trigger::At(self.from), Target::All, Fault::Unusual(share(rng))));
+            plan.push(PlannedFault::new(Trigger::At(self.from), Target::All, Fault::Buggify(share(rng))));
         }
         plan
     }
@@ -79,7 +79,7 @@ impl<'a> Chaos<'a> {
         let target = if when.has_cause() && rng.chance(0.5) { Target::Cause } else { self.target(rng) };
         let longest = self.length(rng);
         let lasts = Distribution::Uniform { min: rounded(longest.times(0.3)), max: longest };
-        PlannedFault { lasts: Some(lasts), ..PlannedFault::new(when, target, self.kind(rng)) }
+        PlannedFault { duration: Some(lasts), ..PlannedFault::new(when, target, self.kind(rng)) }
     }
 
     /// Generates one injection shortly after the step of `node` with which the generator's time begins.
@@ -134,7 +134,7 @@ impl<'a> Chaos<'a> {
     /// announced but not persisted.
     pub(in crate::hunt) fn restart_after_send(&self, rng: &mut Rng) -> PlannedFault {
         let kind = self.aims.message_kind(rng).filter(|_| rng.chance(0.9));
-        let event = kind.map_or(TriggerCondition::Answers, TriggerCondition::Sends);
+        let event = kind.map_or(TriggerCondition::Replies, TriggerCondition::Sends);
         let skip = rng.below(3) as u32;
         let when = Trigger::On { event, after: SimDuration::ZERO, skip, times: ALWAYS, from: self.from };
         let restarts = [Fault::Restart, Fault::Crash(Crash::LoseUnsynced), Fault::Crash(Crash::KeepAll)];

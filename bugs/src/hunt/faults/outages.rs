@@ -113,7 +113,7 @@ impl Chaos<'_> {
             let when = Trigger::Every { gap: around(period), from: self.from, until: None };
             let fault = Fault::Partition { shape, clients: false, share: Ratio::ONE, only };
             Some(PlannedFault {
-                lasts: Some(around(period.times(0.75))),
+                duration: Some(around(period.times(0.75))),
                 ..PlannedFault::new(when, target, fault)
             })
         };
@@ -141,7 +141,7 @@ impl Chaos<'_> {
         let period = duration(span.times(1.0 / most).max(shortest), span.times(1.0 / 3.0).max(shortest), rng);
         let share = if is_crash { log_uniform(0.01, 1.0, rng) } else { log_uniform(0.3, 1.5, rng) };
         let when = Trigger::Every { gap: around(period), from: self.from, until: None };
-        PlannedFault { lasts: Some(around(period.times(share))), ..PlannedFault::new(when, target, fault) }
+        PlannedFault { duration: Some(around(period.times(share))), ..PlannedFault::new(when, target, fault) }
     }
 }
 
@@ -167,7 +167,7 @@ mod tests {
         let chaos = Chaos { aims: &aims, servers: None, from, until, hop: SimDuration::ms(1) };
         let plans = (0..16).flat_map(|seed| chaos.lost_kinds(&mut Rng::from_key(seed)));
         let kinds = Vec::from_iter(plans.map(|line| match line.fault {
-            Fault::Partition { only: Some(kind), .. } => kind,
+            Fault::Partition { message_kind: Some(kind), .. } => kind,
             other => panic!("{other:?} blocks every kind"),
         }));
         assert!(

@@ -50,7 +50,7 @@ impl Chaos<'_> {
             plan.push(PlannedFault::new(Trigger::At(at), Target::All, POWER_LOSS).lasting(downtime(rng)));
         } else if has_kills && rng.chance(0.5) {
             let times = 1 + rng.below(RESTARTS_MAX.into()) as u32;
-            let (event, after) = (TriggerCondition::Answers, SimDuration::ZERO);
+            let (event, after) = (TriggerCondition::Replies, SimDuration::ZERO);
             let when = Trigger::On { event, after, skip: 0, times, from: self.sometime(rng) };
             let target = if rng.chance(0.6) { Target::Cause } else { Target::All };
             plan.push(PlannedFault::new(when, target, POWER_LOSS).lasting(downtime(rng)));
@@ -86,7 +86,7 @@ impl Chaos<'_> {
         };
         // Without a pause between them, the stalls would add up to one of the whole server.
         PlannedFault {
-            calm: rounded(lasts.times(0.25)),
+            quiet_period: rounded(lasts.times(0.25)),
             ..PlannedFault::new(when, target, fault).lasting(lasts)
         }
     }
@@ -136,7 +136,7 @@ impl Chaos<'_> {
             from: self.sometime(rng).min(self.sometime(rng)),
         };
         let copy = PlannedFault {
-            keep_up: line.keep_up,
+            min_running: line.min_running,
             ..PlannedFault::new(when, line.target.clone(), line.fault.clone())
         };
         // A short fault hits one sync, and spares those that would stop the server.

@@ -16,7 +16,7 @@ use crate::shrink::materialize::{pin_ids, remove_late_faults, with_steady_timing
 /// Returns a shorter variant of the run's scenario, and a new seed.
 pub(in crate::shrink) fn edit_plan(found: &Found, rng: &mut Rng) -> (Scenario, u64) {
     let mut scenario = found.scenario.clone();
-    scenario.changes.retain(|change| !matches!(change, Change::Reseed { .. }));
+    scenario.interventions.retain(|change| !matches!(change, Change::Reseed { .. }));
     pin_ids(&mut scenario.faults);
     let length = found.end.min(scenario.run.duration);
     scenario.run.duration = length.times(libm::pow(8.0, -rng.unit()) * 1.25).max(SimDuration::ms(1));
@@ -55,7 +55,7 @@ fn aim_at_role(line: &mut PlannedFault, found: &Found, rng: &mut Rng) {
     let mut roles: Vec<&String> = found.outcome.record.statuses.iter().map(|status| &status.role).collect();
     roles.sort_unstable();
     roles.dedup();
-    let Some(role) = one_of(&roles, rng).filter(|_| line.lasts.is_some()) else { return };
+    let Some(role) = one_of(&roles, rng).filter(|_| line.duration.is_some()) else { return };
     let event = TriggerCondition::Becomes((*role).clone());
     let after = SimDuration::us(100 * (few((found.end.0 / 1_000_000) as usize, rng) as u64 - 1));
     line.when = Trigger::On { event, after, skip: 0, times: 1000, from: SimDuration::ZERO };
@@ -69,7 +69,7 @@ fn vary_fault(line: &mut PlannedFault, rng: &mut Rng) {
         return;
     }
     match (rng.below(4), &mut line.when) {
-        (0, _) => line.lasts = line.lasts.as_ref().map(|lasts| lasts.times(factor(rng))),
+        (0, _) => line.duration = line.duration.as_ref().map(|lasts| lasts.times(factor(rng))),
         (1, when) if when.has_cause() && line.target == Target::One => line.target = Target::Cause,
         (2, Trigger::On { skip, from, .. }) => (*skip, *from) = (0, SimDuration::ZERO),
         (2, Trigger::Every { from, .. } | Trigger::Randomly { from, .. } | Trigger::Chance { from, .. }) => {
@@ -90,7 +90,7 @@ fn lighten(group: &mut ClientConfig, rng: &mut Rng) {
     match (rng.below(4), &mut group.load) {
         (0, Load::Open { rate, .. }) => *rate = Rate::per_second(rate.get() / 2.0).unwrap_or(*rate),
         (0 | 1, _) => group.count = group.count.div_ceil(2),
-        (2, _) => group.mix.keys = group.mix.keys.div_ceil(4),
+        (2, _) => group.workload.keys = group.workload.keys.div_ceil(4),
         _ => group.start = group.start.times(rng.unit()),
     }
 }

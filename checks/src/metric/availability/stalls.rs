@@ -158,7 +158,7 @@ fn events(record: &Record) -> Vec<(Time, Event)> {
 
 fn blocks_all_messages(injection: &Injection) -> bool {
     match injection.planned() {
-        Some(Fault::Partition { share, only: None, .. } | Fault::Loss(share)) => share.get() >= 1.0,
+        Some(Fault::Partition { share, message_kind: None, .. } | Fault::Loss(share)) => share.get() >= 1.0,
         _ => false,
     }
 }

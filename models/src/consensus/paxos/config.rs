@@ -20,9 +20,8 @@ pub struct Paxos {
     pub backoff: Distribution,
     /// Whether the leader announces each chosen command to all servers immediately (§2.3). If false, they learn it from
     /// the next proposal or heartbeat. Default: true.
-    #[serde(alias = "broadcast_commit")]
-    #[describe(prefer_alias)]
-    pub announce: bool,
+    #[serde(alias = "announce")]
+    pub broadcast_commit: bool,
     /// Method for serving reads. Default: `Log`.
     pub reads: Reads,
     /// Deliberate bug, for the checks to find. Default: none.
@@ -71,7 +70,7 @@ impl Default for Paxos {
             election_timeout: Distribution::Uniform { min: SimDuration::ms(150), max: SimDuration::ms(300) },
             heartbeat: SimDuration::ms(50),
             backoff: Distribution::Uniform { min: SimDuration::ZERO, max: SimDuration::ms(50) },
-            announce: true,
+            broadcast_commit: true,
             reads: Reads::Log,
             bug: None,
         }

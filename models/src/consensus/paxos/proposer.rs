@@ -266,7 +266,7 @@ impl Server {
             }
         }
         if self.chosen > before {
-            if self.shared.settings.announce {
+            if self.shared.settings.broadcast_commit {
                 let chosen = self.chosen;
                 self.others().for_each(|peer| ctx.send(peer, Message::Chosen { ballot, chosen }));
             }

@@ -130,15 +130,15 @@ fn show_replica(replica: &Replica, out: &mut StateView<'_>) {
 fn show_library(library: &ClientLibrary, out: &mut StateView<'_>) {
     let settings = &library.shared.settings;
     let needed =
-        settings.liars.iter().map(|liar| liar.replica + 1).chain(settings.quorum).chain(settings.replies);
+        settings.byzantine.iter().map(|liar| liar.replica + 1).chain(settings.quorum).chain(settings.replies);
     out.show(&Sizes {
         path: "model.Pbft",
-        f: settings.faulty,
+        f: settings.f,
         replicas: settings.replicas(),
         quorum: settings.quorum(),
         replies: settings.replies(),
-        replicas_min: needed.fold(settings.faulty + 1, u32::max),
-        liars: &settings.liars,
+        replicas_min: needed.fold(settings.f + 1, u32::max),
+        liars: &settings.byzantine,
     });
     for call in library.calls.values().take(SEQUENCE_MAX as usize) {
         out.show(&replies(call, false));

@@ -46,7 +46,7 @@ impl Replica {
     /// at most `checkpoints` checkpoint intervals. The primary assigns numbers up to 2 intervals ahead. Backups accept
     /// up to 4, because they may learn of a stable checkpoint later than the primary.
     pub(super) fn is_in_window(&self, sequence: Sequence, checkpoints: u64) -> bool {
-        let window = self.shared.settings.checkpoint.saturating_mul(checkpoints);
+        let window = self.shared.settings.checkpoint_period.saturating_mul(checkpoints);
         (1..=window).contains(&sequence.saturating_sub(self.checkpoints.stable))
     }
 

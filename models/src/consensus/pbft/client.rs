@@ -61,7 +61,7 @@ impl Node for ClientLibrary {
         let command = Command { process: id.process, serial: id.serial, operation };
         let request = Arc::new(Request { client: ctx.me(), command });
         ctx.send(self.shared.primary(self.view), Message::Submit(request.clone()));
-        ctx.arm(Timer::Unanswered(id.process), self.shared.settings.resend);
+        ctx.arm(Timer::Unanswered(id.process), self.shared.settings.client_timeout);
         self.calls.insert(id.process, PendingCall { id, request, replies: BTreeMap::new() });
     }
 
@@ -70,7 +70,7 @@ impl Node for ClientLibrary {
             && let Some(call) = self.calls.get(&process)
         {
             self.shared.replicas().for_each(|peer| ctx.send(peer, Message::Submit(call.request.clone())));
-            ctx.arm(timer, self.shared.settings.resend);
+            ctx.arm(timer, self.shared.settings.client_timeout);
         }
     }
 

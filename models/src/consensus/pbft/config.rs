@@ -12,9 +12,8 @@ use sim_core::{Describe, SimDuration};
 pub struct Pbft {
     /// Number of Byzantine replicas tolerated (f in the paper). Default: 1, so nodes 0 to 3 are replicas.
     #[describe(size)]
-    #[serde(alias = "f")]
-    #[describe(prefer_alias)]
-    pub faulty: u32,
+    #[serde(alias = "faulty")]
+    pub f: u32,
     /// Number of replicas, n. With fewer than 3f + 1, no quorum is both safe and live. Default: 3f + 1.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replicas: Option<u32>,
@@ -27,22 +26,19 @@ pub struct Pbft {
     pub replies: Option<u32>,
     /// Byzantine replicas: `[(replica: 0, behavior: Silence)]`. The list may have more than the `f` replicas that the
     /// protocol tolerates. No replica can forge another's messages, because all messages are signed. Default: none.
-    #[serde(alias = "byzantine")]
-    #[describe(prefer_alias)]
-    pub liars: Vec<Liar>,
+    #[serde(alias = "liars")]
+    pub byzantine: Vec<Liar>,
     /// Time without a reply after which a client sends its request to all replicas. Stalled replicas also request
     /// missing messages at this interval. Default: 100 ms.
-    #[serde(alias = "client_timeout")]
-    #[describe(prefer_alias)]
-    pub resend: SimDuration,
+    #[serde(alias = "resend")]
+    pub client_timeout: SimDuration,
     /// Time for which a backup waits for a request to be executed before it suspects the primary. A new view gets the
     /// same time to execute a request, and each view that fails doubles it. Default: 200 ms.
     pub timeout: SimDuration,
     /// Number of requests between two checkpoints, at least 8. Up to twice as many requests can be in progress.
     /// Default: 128.
-    #[serde(alias = "checkpoint_period")]
-    #[describe(prefer_alias)]
-    pub checkpoint: u64,
+    #[serde(alias = "checkpoint")]
+    pub checkpoint_period: u64,
 }
 
 /// A Byzantine replica and its behaviour.
@@ -53,9 +49,8 @@ pub struct Liar {
     /// Index of the replica.
     pub replica: u32,
     /// The way in which the replica misbehaves.
-    #[serde(alias = "behavior")]
-    #[describe(prefer_alias)]
-    pub lie: ByzantineBehavior,
+    #[serde(alias = "lie")]
+    pub behavior: ByzantineBehavior,
 }
 
 /// A Byzantine behaviour. In all other respects, the replica follows the protocol.
@@ -76,14 +71,14 @@ pub enum ByzantineBehavior {
 impl Default for Pbft {
     fn default() -> Pbft {
         Pbft {
-            faulty: 1,
+            f: 1,
             replicas: None,
             quorum: None,
             replies: None,
-            liars: Vec::new(),
-            resend: SimDuration::ms(100),
+            byzantine: Vec::new(),
+            client_timeout: SimDuration::ms(100),
             timeout: SimDuration::ms(200),
-            checkpoint: 128,
+            checkpoint_period: 128,
         }
     }
 }
@@ -99,17 +94,17 @@ impl Pbft {
     /// Returns the number of replicas (|R| in the paper).
     #[must_use]
     pub fn replicas(&self) -> u32 {
-        self.replicas.unwrap_or(self.faulty.saturating_mul(3).saturating_add(1))
+        self.replicas.unwrap_or(self.f.saturating_mul(3).saturating_add(1))
     }
 
     /// Returns the size of a quorum (2f + 1 in the paper).
     pub(super) fn quorum(&self) -> u32 {
-        self.quorum.unwrap_or(self.replicas().midpoint(self.faulty).saturating_add(1))
+        self.quorum.unwrap_or(self.replicas().midpoint(self.f).saturating_add(1))
     }
 
     /// Returns the number of matching replies that a client waits for (f + 1 in the paper).
     pub(super) fn replies(&self) -> u32 {
-        self.replies.unwrap_or(self.faulty.saturating_add(1))
+        self.replies.unwrap_or(self.f.saturating_add(1))
     }
 
     /// Validates the settings for a cluster of `nodes` nodes.
@@ -118,11 +113,11 @@ impl Pbft {
     /// Returns the name of the invalid field and the reason.
     pub fn check(&self, nodes: u32) -> Result<(), (String, String)> {
         let fail = |field: &str, reason: String| Err((field.to_string(), reason));
-        if !(1..=FAULTY_MAX).contains(&self.faulty) {
-            return fail("faulty", format!("1 to {FAULTY_MAX}, found {}", self.faulty));
+        if !(1..=FAULTY_MAX).contains(&self.f) {
+            return fail("faulty", format!("1 to {FAULTY_MAX}, found {}", self.f));
         }
         let replicas = self.replicas();
-        let (min, max) = (self.faulty + 1, 3 * FAULTY_MAX + 1);
+        let (min, max) = (self.f + 1, 3 * FAULTY_MAX + 1);
         if !(min..=max).contains(&replicas) {
             return fail("replicas", format!("f + 1 = {min} to {max}, found {replicas}"));
         }
@@ -141,27 +136,27 @@ impl Pbft {
             );
             return fail(field, reason);
         }
-        for (i, liar) in self.liars.iter().enumerate() {
+        for (i, liar) in self.byzantine.iter().enumerate() {
             let field = format!("liars[{i}].replica");
             if liar.replica >= replicas {
                 return fail(&field, format!("a replica, 0 to {}, found {}", replicas - 1, liar.replica));
             }
-            if self.liars[..i].iter().any(|other| other.replica == liar.replica) {
+            if self.byzantine[..i].iter().any(|other| other.replica == liar.replica) {
                 return fail(
                     &field,
                     format!("replica {} is listed twice; give each replica one lie", liar.replica),
                 );
             }
         }
-        for (field, length) in [("resend", self.resend), ("timeout", self.timeout)] {
+        for (field, length) in [("resend", self.client_timeout), ("timeout", self.timeout)] {
             if length < MIN_DURATION {
                 return fail(field, format!("{MIN_DURATION} at least, found {length}"));
             }
         }
-        if self.checkpoint < CHECKPOINT_MIN {
+        if self.checkpoint_period < CHECKPOINT_MIN {
             let reason = format!(
                 "{CHECKPOINT_MIN} at least, or replicas wait for checkpoints all the time; found {}",
-                self.checkpoint
+                self.checkpoint_period
             );
             return fail("checkpoint", reason);
         }

@@ -9,11 +9,11 @@ use crate::interface::progress::Observed;
 
 /// Returns the progress of the connected `replicas`.
 pub(super) fn observe(pbft: &Pbft, mut replicas: Vec<&Replica>) -> Observed {
-    let faulty = pbft.faulty as usize;
-    if pbft.liars.len() > faulty {
+    let faulty = pbft.f as usize;
+    if pbft.byzantine.len() > faulty {
         return Observed::NothingDue("more than f replicas lie; remove some from `byzantine`, or raise `f`");
     }
-    replicas.retain(|replica| pbft.liars.iter().all(|liar| Peer::node(liar.replica) != replica.me));
+    replicas.retain(|replica| pbft.byzantine.iter().all(|liar| Peer::node(liar.replica) != replica.me));
     if replicas.len() < pbft.quorum() as usize {
         return Observed::NO_QUORUM;
     }

@@ -93,7 +93,7 @@ impl Model for Pbft {
             // The number of replicas is a setting of its own, and the other nodes are clients.
             Knob::nodes([]),
             Knob::scaled("timeout", self.timeout, [0.25, 0.5]),
-            Knob::scaled("client_timeout", self.resend, [0.5, 2.0]),
+            Knob::scaled("client_timeout", self.client_timeout, [0.5, 2.0]),
             Knob::new("checkpoint_period", [8, 16]),
         ]
     }

@@ -51,8 +51,8 @@ impl NodeConfig {
 
     /// Returns a replica's Byzantine behaviour, or `None` if it is honest.
     pub(super) fn lie(&self, replica: Peer) -> Option<ByzantineBehavior> {
-        let liar = self.settings.liars.iter().find(|liar| Peer::node(liar.replica) == replica);
-        liar.map(|liar| liar.lie)
+        let liar = self.settings.byzantine.iter().find(|liar| Peer::node(liar.replica) == replica);
+        liar.map(|liar| liar.behavior)
     }
 
     /// Returns the library node that serves `client`.
@@ -145,7 +145,7 @@ impl Node for Replica {
             replica.announce_checkpoint(replica.checkpoints.latest(), ctx);
             replica.send_status(ctx);
         }
-        ctx.arm(Timer::Look, shared.settings.resend);
+        ctx.arm(Timer::Look, shared.settings.client_timeout);
         replica
     }
 
@@ -213,7 +213,7 @@ impl Node for Replica {
 impl Replica {
     /// Returns the number of Byzantine replicas tolerated (f in the paper).
     pub(super) fn faulty(&self) -> usize {
-        self.shared.settings.faulty as usize
+        self.shared.settings.f as usize
     }
 
     /// Returns whether this replica is the primary of a view that has started.
@@ -297,7 +297,7 @@ impl Replica {
         {
             self.results.insert(command.process, (command.serial, answer.clone()));
         }
-        if self.executed.is_multiple_of(self.shared.settings.checkpoint) {
+        if self.executed.is_multiple_of(self.shared.settings.checkpoint_period) {
             self.checkpoints.take(self.executed, &self.machine);
         }
         answer

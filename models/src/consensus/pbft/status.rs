@@ -11,7 +11,7 @@ const MAX_BATCH: usize = 64;
 impl Replica {
     /// Sends a status message if this replica has been waiting for the same sequence number since the previous check.
     pub(super) fn check_progress(&mut self, ctx: &mut Ctx<'_>) {
-        ctx.arm(Timer::Look, self.shared.settings.resend);
+        ctx.arm(Timer::Look, self.shared.settings.client_timeout);
         let next = self.executed + 1;
         let is_waiting = self.is_changing || !self.waiting.is_empty() || self.highest_seen >= next;
         let awaited = is_waiting.then_some(next);

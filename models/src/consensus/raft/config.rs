@@ -40,8 +40,8 @@ pub struct Raft {
     /// Handling of reads. Default: `Log`.
     pub reads: Reads,
     /// Batch window: time for which a leader collects requests before it sends them to the followers together. Default: 0.
-    #[serde(rename = "batch_window", alias = "gather")]
-    pub gather: SimDuration,
+    #[serde(alias = "gather")]
+    pub batch_window: SimDuration,
     /// Maximum number of entries in one append message. Default: 256.
     pub batch_entries_max: u32,
     /// Maximum number of append messages in flight to one follower (dissertation §10.2.1). With 1, the leader waits for
@@ -78,9 +78,8 @@ pub struct Raft {
     /// be at least 1 and must not decrease. Nobody gets a vote in these terms, or an earlier one. Default: empty logs.
     pub initial_logs: Vec<Vec<u64>>,
     /// Method of membership changes. Default: `Single`, one server at a time.
-    #[serde(alias = "membership_change")]
-    #[describe(prefer_alias)]
-    pub scheme: MembershipChange,
+    #[serde(alias = "scheme")]
+    pub membership_change: MembershipChange,
     /// Administrative commands for the current leader, such as membership changes. Default: none.
     pub admin: Vec<Admin>,
     /// Deliberate bug, for the checks to find. Default: none.
@@ -211,7 +210,7 @@ impl Default for Raft {
             no_op: true,
             parallel_vote: false,
             reads: Reads::Log,
-            gather: SimDuration::ZERO,
+            batch_window: SimDuration::ZERO,
             batch_entries_max: 256,
             in_flight_max: 16,
             persistence: Persistence::Synced,
@@ -224,7 +223,7 @@ impl Default for Raft {
             initial_leader: None,
             priority: Vec::new(),
             initial_logs: Vec::new(),
-            scheme: MembershipChange::Single,
+            membership_change: MembershipChange::Single,
             admin: Vec::new(),
             bug: None,
         }

@@ -59,7 +59,7 @@ impl RaftNode {
     /// Syncs newly appended entries and sends them to the followers, immediately or when the batch window ends.
     #[inline(always)]
     pub(super) fn sync_and_replicate(&mut self, ctx: &mut Ctx<'_>) {
-        let gather = self.shared.raft.gather;
+        let gather = self.shared.raft.batch_window;
         self.storage.sync(ctx);
         if gather == SimDuration::ZERO {
             self.broadcast_append(ctx);

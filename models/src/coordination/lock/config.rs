@@ -17,22 +17,19 @@ pub struct LockService {
     pub servers: u32,
     /// Whether workers acquire the lock by compare-and-set. If false, a worker that saw the lock free overwrites any
     /// newer holder, which is a deliberate bug. Default: true.
-    #[serde(alias = "compare_and_set")]
-    #[describe(prefer_alias)]
-    pub compares: bool,
+    #[serde(alias = "compares")]
+    pub compare_and_set: bool,
     /// Time to live of a lease that is not refreshed. Default: 30 s.
     pub ttl: SimDuration,
     /// Interval at which the holder refreshes its lease. Default: 10 s. etcd's clients use a third of `ttl`.
     pub refresh: SimDuration,
     /// Safety margin for clock drift: the holder stops working this long before its lease expires. Default: 1 s.
-    #[serde(alias = "clock_margin")]
-    #[describe(prefer_alias)]
-    pub margin: SimDuration,
+    #[serde(alias = "margin")]
+    pub clock_margin: SimDuration,
     /// Whether a worker stops when its own clock shows that the lease has expired. If false, the worker continues until
     /// the lock service reports the loss, which is a deliberate bug. Default: true.
-    #[serde(alias = "self_fence")]
-    #[describe(prefer_alias)]
-    pub steps_down: bool,
+    #[serde(alias = "steps_down")]
+    pub self_fence: bool,
     /// Whether the storage rejects requests whose fencing token is older than the newest it has seen. Default: true.
     pub fencing: bool,
     /// Time between an operation's read and its write. A worker checks its lease only before the read. Default: 10 ms.
@@ -59,11 +56,11 @@ impl Default for LockService {
         LockService {
             purpose: Purpose::Leadership,
             servers: 1,
-            compares: true,
+            compare_and_set: true,
             ttl: SimDuration::secs(30),
             refresh: SimDuration::secs(10),
-            margin: SimDuration::secs(1),
-            steps_down: true,
+            clock_margin: SimDuration::secs(1),
+            self_fence: true,
             fencing: true,
             work: SimDuration::ms(10),
         }
@@ -94,14 +91,14 @@ impl LockService {
             let reason = "must be false with several lock servers: their grants have no common order";
             return fail("fencing", reason.into());
         }
-        if self.servers > 1 && !self.compares {
+        if self.servers > 1 && !self.compare_and_set {
             return fail("compares", "must be true with several lock servers".into());
         }
         if self.refresh < MIN_REFRESH {
             return fail("refresh", format!("{MIN_REFRESH} at least, found {}", self.refresh));
         }
-        if self.refresh + self.margin >= self.ttl {
-            let min = self.refresh + self.margin;
+        if self.refresh + self.clock_margin >= self.ttl {
+            let min = self.refresh + self.clock_margin;
             return fail("ttl", format!("more than refresh + clock_margin = {min}, found {}", self.ttl));
         }
         Ok(())

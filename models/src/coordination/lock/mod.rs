@@ -98,7 +98,7 @@ impl Model for LockService {
         vec![
             Knob::scaled("ttl", self.ttl, SHORTER)
                 .with(Knob::scaled("refresh", self.refresh, SHORTER))
-                .with(Knob::scaled("clock_margin", self.margin, SHORTER)),
+                .with(Knob::scaled("clock_margin", self.clock_margin, SHORTER)),
             Knob::scaled("work", self.work, [0.1, 10.0]),
         ]
     }
@@ -107,7 +107,7 @@ impl Model for LockService {
         let workers = cluster.nodes.saturating_sub(1 + self.servers);
         let storage = Peer::node(workers);
         let locks: Vec<_> = (workers + 1..cluster.nodes).map(Peer::node).collect();
-        let rule = match self.compares {
+        let rule = match self.compare_and_set {
             _ if self.servers > 1 => Rule::Independent,
             true => Rule::Compare,
             false => Rule::Put,
@@ -178,10 +178,10 @@ impl ClientRules for LockService {
             (offered, "workers offer Read, Write, Cas, Increment and Decrement")
         };
         for (i, client) in clients.iter().enumerate() {
-            if client.mix.operations.iter().any(|(ask, _)| !offered.contains(ask)) {
+            if client.workload.operations.iter().any(|(ask, _)| !offered.contains(ask)) {
                 return Err((format!("clients[{i}].workload.operations"), reason.into()));
             }
-            if self.purpose == Purpose::Clients && client.mix.keys > 0 {
+            if self.purpose == Purpose::Clients && client.workload.keys > 0 {
                 return Err((format!("clients[{i}].workload.keys"), "must be 0: there is one lock".into()));
             }
         }

@@ -58,8 +58,8 @@ impl Node for Worker {
     const MESSAGE_KINDS: &'static [&'static str] = Message::KINDS;
 
     fn boot(config: &WorkerConfig, ctx: &mut Ctx<'_>) -> Worker {
-        let LockService { ttl, refresh, margin, .. } = config.settings;
-        let terms = LeaseConfig { ttl, refresh, margin };
+        let LockService { ttl, refresh, clock_margin, .. } = config.settings;
+        let terms = LeaseConfig { ttl, refresh, margin: clock_margin };
         // A single lock server assigns all tokens. With several servers, the worker proposes its own tokens, and puts
         // its boot count in the high 32 bits so that they do not repeat after a restart.
         let token = if config.locks.len() > 1 { u64::from(ctx.life()) << 32 } else { 0 };
@@ -152,7 +152,7 @@ impl Worker {
 
     /// Returns whether the worker believes that it holds the lock. With `steps_down`, the lease must also be unexpired.
     fn may_work(&self, ctx: &Ctx<'_>) -> bool {
-        if self.config.settings.steps_down { self.lease.is_held(ctx.now()) } else { self.lease.is_holder() }
+        if self.config.settings.self_fence { self.lease.is_held(ctx.now()) } else { self.lease.is_holder() }
     }
 
     /// Reports the worker's role and token to the engine.

@@ -18,13 +18,11 @@ pub struct Transactions {
     /// Time after which a coordinator cancels an order that a service has not answered. Default: 5 s.
     pub timeout: SimDuration,
     /// Interval at which coordinators and services resend unanswered messages. Default: 200 ms.
-    #[serde(alias = "retry_interval")]
-    #[describe(prefer_alias)]
-    pub repeat: SimDuration,
+    #[serde(alias = "repeat")]
+    pub retry_interval: SimDuration,
     /// Share of orders that each service refuses, as with a declined card or goods out of stock. Default: 0%.
-    #[serde(alias = "refusal_rate")]
-    #[describe(prefer_alias)]
-    pub refusals: Ratio,
+    #[serde(alias = "refusals")]
+    pub refusal_rate: Ratio,
     /// Share of compensations that fail. A compensation undoes a service's step of a saga. Default: 0%.
     pub failing_compensations: Ratio,
     /// Maximum number of attempts at a compensation, after which it is abandoned. 0 means no limit. Default: 0.
@@ -144,8 +142,8 @@ impl Default for Transactions {
             protocol: Protocol::TwoPhase,
             replicated: false,
             timeout: SimDuration::secs(5),
-            repeat: SimDuration::ms(200),
-            refusals: Ratio::default(),
+            retry_interval: SimDuration::ms(200),
+            refusal_rate: Ratio::default(),
             failing_compensations: Ratio::default(),
             compensation_attempts: 0,
             deduplicate: true,
@@ -185,12 +183,12 @@ impl Transactions {
                 ),
             );
         }
-        for (field, length) in [("timeout", self.timeout), ("repeat", self.repeat)] {
+        for (field, length) in [("timeout", self.timeout), ("repeat", self.retry_interval)] {
             if length < MIN_DURATION {
                 return fail(field, format!("{MIN_DURATION} at least, found {length}"));
             }
         }
-        if self.replies_early() && self.refusals.get() > 0.0 {
+        if self.replies_early() && self.refusal_rate.get() > 0.0 {
             return fail(
                 "refusals",
                 "0% with reply: AtOnce, because the client has its reply before a service refuses".into(),

@@ -72,7 +72,7 @@ impl Node for Coordinator {
         let (mut open, mut keys) = (BTreeMap::new(), BTreeMap::new());
         let replicated = shared.settings.replicated.then_some(&shared.raft);
         let ledger = Ledger::open(replicated, |record| apply_record(&record, &mut open, &mut keys), ctx);
-        ctx.arm(Timer::Repeat, shared.settings.repeat);
+        ctx.arm(Timer::Repeat, shared.settings.retry_interval);
         let runs = BTreeMap::new();
         let mut coordinator = Coordinator {
             shared: shared.clone(),
@@ -108,7 +108,7 @@ impl Node for Coordinator {
         match (timer, &mut self.ledger) {
             (Timer::Raft(timer), Ledger::Replicated(hosted)) => hosted.on_timer(timer, ctx),
             (Timer::Repeat, _) => {
-                ctx.arm(Timer::Repeat, self.shared.settings.repeat);
+                ctx.arm(Timer::Repeat, self.shared.settings.retry_interval);
                 self.on_retry_timer(ctx);
             }
             _ => {}

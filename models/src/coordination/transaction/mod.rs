@@ -139,7 +139,7 @@ impl Model for Transactions {
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
         vec![
             Knob::scaled("timeout", self.timeout, [0.05, 0.2]),
-            Knob::scaled("retry_interval", self.repeat, [0.25]),
+            Knob::scaled("retry_interval", self.retry_interval, [0.25]),
         ]
     }
 

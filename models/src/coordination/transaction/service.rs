@@ -95,7 +95,7 @@ impl Node for Service {
         let journal = Journal::open(ctx, |record| _ = restore(record, &mut database, &mut events));
         let prepared = database.states.values().filter(|(state, _)| *state == State::Prepared);
         let locks = prepared.map(|(_, order)| order.key).collect();
-        ctx.arm(Timer::Repeat, shared.settings.repeat);
+        ctx.arm(Timer::Repeat, shared.settings.retry_interval);
         Service {
             shared: shared.clone(),
             index: *place,
@@ -134,7 +134,7 @@ impl Node for Service {
         if timer != Timer::Repeat {
             return;
         }
-        ctx.arm(Timer::Repeat, self.shared.settings.repeat);
+        ctx.arm(Timer::Repeat, self.shared.settings.retry_interval);
         self.resend_rounds += 1;
         for event in &self.events {
             ctx.send(self.receiver(event), event.message());
@@ -227,7 +227,7 @@ impl Service {
 
     /// Decides at random whether to refuse an order. Draws a random number even if the refusal rate is 0.
     fn refuses(&self, ctx: &mut Ctx<'_>) -> bool {
-        let refuses = ctx.rng().chance(self.shared.settings.refusals.get());
+        let refuses = ctx.rng().chance(self.shared.settings.refusal_rate.get());
         if refuses {
             ctx.mark("order refused");
         }

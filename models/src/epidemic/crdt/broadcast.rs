@@ -76,12 +76,12 @@ impl Broadcast {
 impl CrdtNode {
     /// Joins the broadcast tree if the settings select Plumtree.
     pub(super) fn join_tree(&mut self, crdt: &Crdt, ctx: &mut Ctx<'_>) {
-        let Dissemination::Plumtree { tree, .. } = crdt.via else { return };
+        let Dissemination::Plumtree { tree, .. } = crdt.dissemination else { return };
         let mut port = TreeTransport { ctx, out: Vec::new() };
         let node = PlumtreeNode::start(&tree.shared(), &mut port);
         let out = port.out;
         let (kept, order) = (BTreeMap::new(), VecDeque::new());
-        self.tree = Some(Broadcast { node, payloads: kept, order, keep: crdt.keep as usize });
+        self.tree = Some(Broadcast { node, payloads: kept, order, keep: crdt.delta_buffer as usize });
         self.send_tree_messages(out, ctx);
     }
 

@@ -16,25 +16,21 @@ pub struct Crdt {
     /// Data type of every object.
     pub kind: Kind,
     /// What nodes send: whole states or deltas.
-    #[serde(alias = "mode")]
-    #[describe(prefer_alias)]
-    pub sends: DeltaMode,
+    #[serde(alias = "sends")]
+    pub mode: DeltaMode,
     /// Protocol that spreads updates. Default: `Push`.
-    #[serde(default, alias = "dissemination")]
-    #[describe(prefer_alias)]
-    pub via: Dissemination,
+    #[serde(default, alias = "via")]
+    pub dissemination: Dissemination,
     /// Interval between a node's gossip rounds.
-    #[serde(alias = "interval")]
-    #[describe(prefer_alias)]
-    pub every: SimDuration,
+    #[serde(alias = "every")]
+    pub interval: SimDuration,
     /// Number of random peers that a node contacts in each round. Default: 1.
     #[serde(default = "one")]
     pub fanout: u32,
     /// Number of recent deltas that a node buffers for lagging peers. A peer that is further behind receives the whole
     /// state. Default: 1024.
-    #[serde(default = "kept", alias = "delta_buffer")]
-    #[describe(prefer_alias)]
-    pub keep: u32,
+    #[serde(default = "kept", alias = "keep")]
+    pub delta_buffer: u32,
 }
 
 /// Replicated data type.
@@ -82,9 +78,8 @@ pub enum Dissemination {
     /// can die out early, so nodes also compare their states periodically.
     Rumor {
         /// Condition under which a node stops spreading a rumor.
-        #[serde(alias = "stop_rule")]
-        #[describe(prefer_alias)]
-        interest: StopRule,
+        #[serde(alias = "interest")]
+        stop_rule: StopRule,
         /// Number of rounds between state comparisons with another node. 0: never.
         compare_every: u32,
     },
@@ -115,7 +110,7 @@ impl Crdt {
     /// Returns the name of the invalid field and the reason.
     pub fn check(&self, nodes: u32) -> Result<(), (String, String)> {
         let fail = |field: &str, reason: String| Err((field.to_string(), reason));
-        if self.every == SimDuration::ZERO {
+        if self.interval == SimDuration::ZERO {
             return fail("every", "must be longer than 0".into());
         }
         if self.fanout == 0 || (self.fanout >= nodes && nodes > 1) {
@@ -124,10 +119,10 @@ impl Crdt {
                 format!("1 to {}, the number of other nodes, found {}", nodes.max(2) - 1, self.fanout),
             );
         }
-        if self.keep == 0 {
+        if self.delta_buffer == 0 {
             return fail("keep", "1 at least".into());
         }
-        match (self.via, self.sends) {
+        match (self.dissemination, self.mode) {
             (Dissemination::Push, _) => {}
             (Dissemination::Rumor { .. } | Dissemination::Plumtree { .. }, DeltaMode::States) => {
                 return fail("via", "Rumor and Plumtree spread deltas; set `mode: Deltas`".into());
@@ -138,12 +133,12 @@ impl Crdt {
                 }
                 tree.check().map_err(|(path, reason)| (format!("via.Plumtree.tree.{path}"), reason))?;
             }
-            (Dissemination::Rumor { interest: StopRule::Coin { k }, .. }, _)
+            (Dissemination::Rumor { stop_rule: StopRule::Coin { k }, .. }, _)
                 if !(k >= 1.0 && k.is_finite()) =>
             {
                 return fail("via", format!("k is a number of 1 or more, found {k}"));
             }
-            (Dissemination::Rumor { interest: StopRule::Counter { k: 0, .. }, .. }, _) => {
+            (Dissemination::Rumor { stop_rule: StopRule::Counter { k: 0, .. }, .. }, _) => {
                 return fail("via", "k is 1 or more".into());
             }
             (Dissemination::Rumor { .. }, _) => {}

@@ -61,12 +61,12 @@ impl CrdtNode {
 
     /// Handles a peer's feedback on whether it already knew these rumors, and applies the stop rule.
     pub(super) fn on_rumor_feedback(&mut self, numbers: &[u64], knew: bool, ctx: &mut Ctx<'_>) {
-        let Dissemination::Rumor { interest, .. } = self.crdt.via else { return };
+        let Dissemination::Rumor { stop_rule, .. } = self.crdt.dissemination else { return };
         for number in numbers {
             let Some((_, count)) = self.rumors.hot.get_mut(number) else { continue };
             if !knew {
-                interest.on_useful_contact(count);
-            } else if interest.should_stop(count, ctx.rng()) {
+                stop_rule.on_useful_contact(count);
+            } else if stop_rule.should_stop(count, ctx.rng()) {
                 self.rumors.hot.remove(number);
                 ctx.mark("lost interest");
             }
@@ -76,7 +76,7 @@ impl CrdtNode {
     /// Returns the method by which nodes compare their states: the configured one for `AntiEntropy`, and a single
     /// checksum for all other protocols.
     fn comparison(&self) -> Compare {
-        if let Dissemination::AntiEntropy(compare) = self.crdt.via { compare } else { Compare::Checksum }
+        if let Dissemination::AntiEntropy(compare) = self.crdt.dissemination { compare } else { Compare::Checksum }
     }
 
     /// Returns each object's position in the Merkle tree and its hash.

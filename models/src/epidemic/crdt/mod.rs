@@ -87,7 +87,7 @@ impl Model for Crdt {
     /// None slows the spread of updates, because the checks of convergence have a deadline.
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
         vec![
-            Knob::scaled("interval", self.every, [0.5]),
+            Knob::scaled("interval", self.interval, [0.5]),
             Knob::new("fanout", [self.fanout.saturating_add(1)]),
             // A small buffer of deltas makes a node fall back on its whole state.
             Knob::new("keep", [1, 4]),

@@ -144,8 +144,8 @@ impl Node for CrdtNode {
         let first = initial_id(ctx.rng());
         // A random phase keeps nodes that boot together from gossiping in lockstep.
         let phase = ctx.rng().unit();
-        ctx.arm(Timer::Turn, crdt.every.times(phase));
-        let spread = DeltaBuffer::new(first, crdt.keep);
+        ctx.arm(Timer::Turn, crdt.interval.times(phase));
+        let spread = DeltaBuffer::new(first, crdt.delta_buffer);
         let mut node = CrdtNode {
             crdt,
             nodes: config.nodes,
@@ -195,7 +195,7 @@ impl Node for CrdtNode {
         }
         self.rounds = self.rounds.wrapping_add(1);
         for other in self.pick_peers(ctx) {
-            match self.crdt.via {
+            match self.crdt.dissemination {
                 Dissemination::Push => self.push_to(other, ctx),
                 Dissemination::Rumor { compare_every, .. } => {
                     self.send_rumors(other, ctx);
@@ -211,7 +211,7 @@ impl Node for CrdtNode {
                 }
             }
         }
-        ctx.arm(Timer::Turn, self.crdt.every);
+        ctx.arm(Timer::Turn, self.crdt.interval);
     }
 
     fn on_request(&mut self, request: Request, ctx: &mut Ctx<'_>) {
@@ -342,9 +342,9 @@ impl CrdtNode {
                 }
             });
             self.wal.sync(ctx);
-            match self.crdt.via {
+            match self.crdt.dissemination {
                 Dissemination::Rumor { .. } => self.rumors.begin(delta),
-                Dissemination::Push if self.crdt.sends == DeltaMode::Deltas => {
+                Dissemination::Push if self.crdt.mode == DeltaMode::Deltas => {
                     self.delta_buffer.add(delta, from)
                 }
                 Dissemination::Plumtree { .. } if from.is_none() => self.broadcast(delta, ctx),
@@ -395,7 +395,7 @@ impl CrdtNode {
         if self.objects.states.is_empty() {
             return;
         }
-        let due = match self.crdt.sends {
+        let due = match self.crdt.mode {
             DeltaMode::States => PendingSync::State,
             DeltaMode::Deltas => self.delta_buffer.due(other),
         };
@@ -407,7 +407,7 @@ impl CrdtNode {
             }
             PendingSync::State => {
                 ctx.mark("state sent");
-                let upto = (self.crdt.sends == DeltaMode::Deltas).then(|| self.delta_buffer.next());
+                let upto = (self.crdt.mode == DeltaMode::Deltas).then(|| self.delta_buffer.next());
                 Message::State { objects: self.objects.clone(), upto }
             }
         };

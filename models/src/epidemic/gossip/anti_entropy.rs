@@ -36,16 +36,14 @@ pub struct AntiEntropy {
     /// Method of comparison.
     pub compare: Compare,
     /// Interval at which each writer node writes a new key. Default: never.
-    #[serde(default, alias = "write_interval")]
-    #[describe(prefer_alias)]
-    pub writes: Option<SimDuration>,
+    #[serde(default, alias = "writes")]
+    pub write_interval: Option<SimDuration>,
     /// Number of writer nodes, counted from node 0. Default: 0.
     #[serde(default)]
     pub writers: u32,
     /// Size of a key with its version and value, from 1 B to 16 MiB.
-    #[serde(alias = "entry_size")]
-    #[describe(prefer_alias)]
-    pub entry: Bytes,
+    #[serde(alias = "entry")]
+    pub entry_size: Bytes,
 }
 
 /// Method of comparison.
@@ -154,7 +152,7 @@ impl Node for AntiEntropyNode {
         let number = initial_id(ctx.rng());
         let phase = ctx.rng().unit();
         ctx.arm(Timer::Compare, shared.settings.interval.times(phase));
-        if let Some(gap) = shared.settings.writes.filter(|_| ctx.me().raw() < shared.settings.writers) {
+        if let Some(gap) = shared.settings.write_interval.filter(|_| ctx.me().raw() < shared.settings.writers) {
             ctx.arm(Timer::Write, gap.times(phase));
         }
         AntiEntropyNode {
@@ -212,7 +210,7 @@ impl Node for AntiEntropyNode {
                 let me = ctx.me().raw();
                 let key = u64::from(me) << 32 | u64::from(self.written);
                 self.apply((key, (1, me), i64::from(self.written)), ctx);
-                if let Some(gap) = self.shared.settings.writes {
+                if let Some(gap) = self.shared.settings.write_interval {
                     ctx.arm(Timer::Write, gap);
                 }
             }
@@ -307,7 +305,7 @@ impl AntiEntropyNode {
     fn send_rows(&mut self, to: Peer, leaves: Vec<u32>, rows: Vec<Row>, asks: bool, ctx: &mut Ctx<'_>) {
         // A pull request carries only keys and versions, at 16 bytes per row.
         let pulls = asks && self.shared.settings.exchange == Exchange::Pull;
-        let entry = if pulls { 16 } else { self.shared.settings.entry.0 as u32 };
+        let entry = if pulls { 16 } else { self.shared.settings.entry_size.0 as u32 };
         ctx.send(to, Message::Rows { number: self.next_message_id(), leaves, rows, asks, entry });
     }
 
@@ -360,10 +358,10 @@ impl Model for AntiEntropy {
         if self.interval == SimDuration::ZERO {
             return fail("interval", "more than 0");
         }
-        if self.writes == Some(SimDuration::ZERO) {
+        if self.write_interval == Some(SimDuration::ZERO) {
             return fail("writes", "more than 0; leave it out for never");
         }
-        if self.entry.0 == 0 || self.entry.0 > 1 << 24 {
+        if self.entry_size.0 == 0 || self.entry_size.0 > 1 << 24 {
             return fail("entry", "from 1B to 16MiB");
         }
         if self.compare != Compare::Full && self.exchange != Exchange::PushPull {

@@ -27,9 +27,8 @@ pub struct PushSum {
     /// Maximum relative error at which a node's estimate counts as converged. Must be above 0.
     pub tolerance: f64,
     /// Number of rounds between a node's reports of its error. 0: never. Default: 1.
-    #[serde(default = "every_round", alias = "report_every")]
-    #[describe(prefer_alias)]
-    pub told: u32,
+    #[serde(default = "every_round", alias = "told")]
+    pub report_every: u32,
 }
 
 fn every_round() -> u32 {
@@ -107,7 +106,7 @@ impl Node for PushSumNode {
             ctx.measure("settled", i64::from(settled));
         }
         self.rounds += 1;
-        let period = self.shared.settings.told;
+        let period = self.shared.settings.report_every;
         if period > 0 && self.rounds.is_multiple_of(period) {
             // Cap the reported error at nine times the average.
             ctx.measure("error_ppb", (error * 1e9).min(9e9) as i64);

@@ -14,13 +14,13 @@ use crate::interface::{Cluster, Model};
 fn spreading(change: impl FnOnce(&mut Rumor)) -> NodeHarness<RumorNode> {
     let mut settings = Rumor {
         exchange: Exchange::PushPull,
-        pace: CallSchedule::Cycles(SimDuration::ms(10)),
+        schedule: CallSchedule::Cycles(SimDuration::ms(10)),
         feedback: Feedback::Contact,
-        interest: StopRule::Counter { k: 2, resets: false },
+        stop_rule: StopRule::Counter { k: 2, resets: false },
         origins: 1,
         fanout: 1,
-        connections: None,
-        hunts: 0,
+        connection_limit: None,
+        hunt_limit: 0,
         payload: sim_core::Bytes(100),
     };
     change(&mut settings);
@@ -55,7 +55,7 @@ fn a_call_that_arrives_twice_is_one_contact() {
     node.message(Peer::node(2), call(100, 7));
     assert!(!is_spreading(&node), "another caller's call is another contact");
 
-    let mut node = spreading(|settings| settings.connections = Some(1));
+    let mut node = spreading(|settings| settings.connection_limit = Some(1));
     node.message(Peer::node(1), call(0, 7));
     node.message(Peer::node(1), call(0, 7));
     let refused = node.message(Peer::node(1), call(0, 8));
@@ -68,8 +68,8 @@ fn a_call_that_arrives_twice_is_one_contact() {
 #[test]
 fn a_refusal_that_arrives_twice_is_hunted_once() {
     let mut node = spreading(|settings| {
-        settings.connections = Some(1);
-        settings.hunts = 3;
+        settings.connection_limit = Some(1);
+        settings.hunt_limit = 3;
     });
     let effects = node.timer(());
     let number = effects.iter().find_map(|effect| match effect {

@@ -17,13 +17,11 @@ pub struct Swim {
     /// Number of members that probe on a node's behalf. If there are fewer members, all of them do.
     pub indirect: u32,
     /// Whether the nodes start their protocol periods together or at random offsets.
-    #[serde(alias = "period_offset")]
-    #[describe(prefer_alias)]
-    pub phases: Phases,
+    #[serde(alias = "phases")]
+    pub period_offset: Phases,
     /// Choice of the next member to probe.
-    #[serde(alias = "probe_order")]
-    #[describe(prefer_alias)]
-    pub choice: Choice,
+    #[serde(alias = "choice")]
+    pub probe_order: Choice,
     /// Time that a suspect has to refute the suspicion.
     pub suspicion: Suspicion,
     /// Number of times that a node sends each update, as a multiple of ⌈log10(n+1)⌉. At least 1.

@@ -76,8 +76,8 @@ impl Memberlist {
             period: self.probe_interval,
             timeout: self.probe_timeout,
             indirect: self.indirect_checks,
-            phases: Phases::Random,
-            choice: Choice::RoundRobin,
+            period_offset: Phases::Random,
+            probe_order: Choice::RoundRobin,
             suspicion: Suspicion::Scaled {
                 multiplier: self.suspicion_mult,
                 max: f64::from(self.suspicion_max_timeout_mult),

@@ -160,7 +160,7 @@ impl Node for SwimNode {
         ctx.measure("watches", -1);
         let settings = &shared.settings;
         let phase = ctx.rng().unit();
-        let first = match settings.phases {
+        let first = match settings.period_offset {
             Phases::Together => SimDuration(settings.period.0 - ctx.now().0 % settings.period.0),
             Phases::Random => settings.period.times(phase),
         };
@@ -335,7 +335,7 @@ impl SwimNode {
     /// Returns the next member to probe, skipping dead members. Returns `None` if it finds no candidate.
     fn next_probe_target(&mut self, ctx: &mut Ctx<'_>) -> Option<u32> {
         for _ in 0..2 * self.order.len() {
-            let member = match self.shared.settings.choice {
+            let member = match self.shared.settings.probe_order {
                 Choice::Random => self.order[ctx.rng().below(self.order.len() as u64) as usize],
                 Choice::RoundRobin => {
                     if self.next >= self.order.len() {

@@ -22,27 +22,22 @@ pub struct Phi {
     pub window: u32,
     /// Initial estimate of the mean heartbeat interval. The initial standard deviation is a quarter of this. The
     /// estimate is discarded after twenty real samples.
-    #[serde(alias = "first_heartbeat_estimate")]
-    #[describe(prefer_alias)]
-    pub first: SimDuration,
+    #[serde(alias = "first")]
+    pub first_heartbeat_estimate: SimDuration,
     /// Lower bound on the fitted standard deviation.
-    #[serde(alias = "min_std_deviation")]
-    #[describe(prefer_alias)]
-    pub deviation_min: SimDuration,
+    #[serde(alias = "deviation_min")]
+    pub min_std_deviation: SimDuration,
     /// Extra time added to the fitted mean, for example to tolerate garbage collection pauses.
-    #[serde(default, alias = "acceptable_pause")]
-    #[describe(prefer_alias)]
-    pub pause: SimDuration,
+    #[serde(default, alias = "pause")]
+    pub acceptable_pause: SimDuration,
     /// Distribution fitted to the heartbeat intervals.
-    #[serde(alias = "distribution")]
-    #[describe(prefer_alias)]
-    pub law: IntervalDistribution,
+    #[serde(alias = "law")]
+    pub distribution: IntervalDistribution,
     /// Whether the detector also learns from heartbeat intervals that were long enough to cause a suspicion. If so, the
     /// next crash after an outage is detected late. Default: true only for `Normal`, as in the paper; real products
     /// exclude these intervals.
-    #[serde(default, skip_serializing_if = "Option::is_none", alias = "learn_from_outages")]
-    #[describe(prefer_alias)]
-    pub outages: Option<bool>,
+    #[serde(default, skip_serializing_if = "Option::is_none", alias = "outages")]
+    pub learn_from_outages: Option<bool>,
 }
 
 /// Assumed distribution of the intervals between heartbeats.
@@ -70,7 +65,7 @@ impl Phi {
         if self.window == 0 {
             return Err(("window", "at least 1 gap".into()));
         }
-        if self.first == SimDuration::ZERO {
+        if self.first_heartbeat_estimate == SimDuration::ZERO {
             return Err(("first", "more than 0".into()));
         }
         Ok(())
@@ -114,13 +109,13 @@ const WARM_UP_SAMPLES: usize = 20;
 
 impl Intervals {
     pub(crate) fn new(phi: &Phi) -> Intervals {
-        let mut intervals = Intervals::empty(phi.law, phi.threshold, phi.window);
-        intervals.deviation_min = phi.deviation_min.0 as f64;
-        intervals.pause = phi.pause.0 as f64;
-        if !phi.outages.unwrap_or(phi.law == IntervalDistribution::Normal) {
+        let mut intervals = Intervals::empty(phi.distribution, phi.threshold, phi.window);
+        intervals.deviation_min = phi.min_std_deviation.0 as f64;
+        intervals.pause = phi.acceptable_pause.0 as f64;
+        if !phi.learn_from_outages.unwrap_or(phi.distribution == IntervalDistribution::Normal) {
             intervals.filter = SampleFilter::Trusted;
         }
-        intervals.seed(phi.first);
+        intervals.seed(phi.first_heartbeat_estimate);
         intervals.assumed = intervals.gaps.len();
         intervals
     }
@@ -285,11 +280,11 @@ mod tests {
         let settings = Phi {
             threshold: 1.0,
             window: 1000,
-            first: SimDuration::secs(1),
-            deviation_min: SimDuration::ZERO,
-            pause: SimDuration::ZERO,
-            law: IntervalDistribution::Normal,
-            outages: None,
+            first_heartbeat_estimate: SimDuration::secs(1),
+            min_std_deviation: SimDuration::ZERO,
+            acceptable_pause: SimDuration::ZERO,
+            distribution: IntervalDistribution::Normal,
+            learn_from_outages: None,
         };
         let mut intervals = Intervals::new(&settings);
         for (seen, ms) in [400, 600].into_iter().cycle().take(200).enumerate() {
@@ -305,45 +300,45 @@ mod tests {
 
     #[test]
     fn an_outage_is_learnt_from_in_the_paper_and_not_in_products() {
-        for (law, outages, seen_after_ms) in [
+        for (distribution, learn_from_outages, seen_after_ms) in [
             (IntervalDistribution::Normal, None, 10_000..30_000),
             (IntervalDistribution::Normal, Some(false), 1_400..1_600),
             (IntervalDistribution::Logistic, None, 1_400..1_600),
             (IntervalDistribution::Logistic, Some(true), 10_000..30_000),
             (IntervalDistribution::Exponential, None, 18_000..19_000),
         ] {
-            let (window, first, pause) = (1000, SimDuration::secs(1), SimDuration::ZERO);
+            let (window, first_heartbeat_estimate, acceptable_pause) = (1000, SimDuration::secs(1), SimDuration::ZERO);
             let settings = Phi {
                 threshold: 8.0,
                 window,
-                first,
-                deviation_min: SimDuration::ms(100),
-                pause,
-                law,
-                outages,
+                first_heartbeat_estimate,
+                min_std_deviation: SimDuration::ms(100),
+                acceptable_pause,
+                distribution,
+                learn_from_outages,
             };
             let mut intervals = Intervals::new(&settings);
             for gap in std::iter::repeat_n(1, 1000).chain([100]).chain(std::iter::repeat_n(1, 600)) {
                 intervals.observe(SimDuration::secs(gap));
             }
             let patience = intervals.timeout().0 / 1_000_000;
-            assert!(seen_after_ms.contains(&patience), "{law:?} {outages:?}: {patience} ms");
+            assert!(seen_after_ms.contains(&patience), "{distribution:?} {learn_from_outages:?}: {patience} ms");
         }
     }
 
     #[test]
     fn phi_and_patience_are_inverse() {
-        for law in
+        for distribution in
             [IntervalDistribution::Normal, IntervalDistribution::Logistic, IntervalDistribution::Exponential]
         {
             let settings = Phi {
                 threshold: 5.0,
                 window: 3,
-                first: SimDuration::secs(1),
-                deviation_min: SimDuration::ms(10),
-                pause: SimDuration::ms(100),
-                law,
-                outages: None,
+                first_heartbeat_estimate: SimDuration::secs(1),
+                min_std_deviation: SimDuration::ms(10),
+                acceptable_pause: SimDuration::ms(100),
+                distribution,
+                learn_from_outages: None,
             };
             let mut intervals = Intervals::new(&settings);
             for ms in [900, 1000, 1100, 1300] {
@@ -351,7 +346,7 @@ mod tests {
             }
             assert_eq!(intervals.gaps.len(), 3);
             let phi = intervals.phi(intervals.timeout());
-            assert!((phi - 5.0).abs() < 1e-4, "{law:?}: {phi}");
+            assert!((phi - 5.0).abs() < 1e-4, "{distribution:?}: {phi}");
         }
         assert!(phi_at(IntervalDistribution::Normal, 0.0) < 0.302);
     }

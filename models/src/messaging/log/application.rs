@@ -64,7 +64,7 @@ pub(super) type Ctx<'a> = Context<'a, Message, Timer>;
 
 /// Returns how many background records one application should have produced by `now`.
 fn background_until(settings: &PartitionedLog, now: Time) -> u64 {
-    let rate = settings.background.map_or(0.0, |rate| rate.get() / f64::from(settings.applications));
+    let rate = settings.background_rate.map_or(0.0, |rate| rate.get() / f64::from(settings.applications));
     (now.as_secs_f64() * rate) as u64
 }
 
@@ -92,7 +92,7 @@ impl Node for Application {
         };
         application.refresh_metadata(ctx);
         ctx.arm(Timer::Ask, shared.settings.retry_backoff);
-        if shared.settings.background.is_some() {
+        if shared.settings.background_rate.is_some() {
             ctx.arm(Timer::Background, BACKGROUND_INTERVAL);
         }
         application

@@ -72,9 +72,8 @@ pub struct PartitionedLog {
     pub initial_rebalance_delay: SimDuration,
     /// Total rate of background records that the applications produce in addition to client requests. They have no
     /// value, are spread over all partitions, and do not appear in the history. Default: none.
-    #[serde(alias = "background_rate")]
-    #[describe(prefer_alias)]
-    pub background: Option<Rate>,
+    #[serde(alias = "background")]
+    pub background_rate: Option<Rate>,
     /// Retention and compaction for topic 0. Default: none, so brokers keep all records.
     pub cleanup: Option<Cleanup>,
     /// A read model: nodes that build the state of each key from the log. If set, these nodes serve client reads
@@ -148,7 +147,7 @@ impl Default for PartitionedLog {
             fetch_wait: SimDuration::ms(500),
             groups: Vec::new(),
             initial_rebalance_delay: SimDuration::secs(3),
-            background: None,
+            background_rate: None,
             cleanup: None,
             projection: None,
         }
@@ -294,11 +293,11 @@ impl PartitionedLog {
         let first = self.brokers(nodes) + 1 + self.consumers();
         for (i, group) in clients.iter().enumerate() {
             let node = match group.routing {
-                Routing::Node(node) | Routing::OwnFrom(node) => node,
-                Routing::Own => 0,
+                Routing::Node(node) | Routing::LocalFrom(node) => node,
+                Routing::Local => 0,
                 Routing::Sticky
                 | Routing::StickyFrom(_)
-                | Routing::Near
+                | Routing::StickyLocal
                 | Routing::Random
                 | Routing::RoundRobin => continue,
             };

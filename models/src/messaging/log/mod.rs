@@ -202,7 +202,7 @@ impl Model for PartitionedLog {
     const REPLICATED: bool = true;
 
     fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
-        if let Some(rate) = self.background.filter(|rate| rate.get() > 1e8) {
+        if let Some(rate) = self.background_rate.filter(|rate| rate.get() > 1e8) {
             return Err(("background".into(), format!("at most 100000000/s, found {rate}")));
         }
         self.check(cluster.nodes)
@@ -231,7 +231,7 @@ impl Model for PartitionedLog {
             Knob::new("linger", [SimDuration::ZERO, SimDuration::ms(50)]),
         ];
         // Small batches cannot carry a background load.
-        knobs.extend(self.background.is_none().then(|| Knob::new("batch_size", [2, 10])));
+        knobs.extend(self.background_rate.is_none().then(|| Knob::new("batch_size", [2, 10])));
         // Without idempotence, a retry duplicates records and a wider window reorders them.
         if self.idempotence && self.acks == Acks::All && self.max_in_flight <= IN_FLIGHT_MAX {
             knobs.push(Knob::new("max_in_flight", [2, IN_FLIGHT_MAX]));

@@ -57,9 +57,9 @@ impl Node for Broker {
                 let hosted = EmbeddedRaft::boot_in(shared.files(), &shared.raft, ctx);
                 (QueueReplication::Quorum(Box::new(hosted), BTreeMap::new()), Tasks::default())
             }
-            Queue::Classic { promote, synchronise, tick } => {
+            Queue::Classic { promote, synchronise, net_ticktime } => {
                 let (promote_on_shutdown, brokers) = (Promote::WhenSynced, shared.brokers);
-                let config = MirrorConfig { promote, promote_on_shutdown, synchronise, tick, brokers };
+                let config = MirrorConfig { promote, promote_on_shutdown, synchronise, tick: net_ticktime, brokers };
                 let (mirrors, tasks) = Mirrors::boot(&config, shared.files(), ctx);
                 ctx.status(if mirrors.is_leader() { "leader" } else { "follower" }, mirrors.epoch());
                 (QueueReplication::Classic(Box::new(mirrors)), tasks)
@@ -302,7 +302,7 @@ impl Broker {
     ) {
         let leader = self.leader().filter(|leader| *leader != ctx.me());
         let (now, report) = (ctx.now(), self.settings().report_interval());
-        let until = self.settings().visibility_timeout.filter(|_| self.settings().extend);
+        let until = self.settings().visibility_timeout.filter(|_| self.settings().extend_visibility);
         let Some(dispatch) = &mut self.dispatch else { return ctx.send(from, Message::Elsewhere(leader)) };
         let lost = dispatch.on_heartbeat(from, life, now);
         if !dispatch.has_incarnation(from, life) {
@@ -392,7 +392,7 @@ impl Broker {
 
     /// Drops workers that missed the heartbeat timeout, and records the queue's depth and age.
     fn monitor(&mut self, ctx: &mut Ctx<'_>) {
-        let (now, timeout) = (ctx.now(), self.settings().heartbeat);
+        let (now, timeout) = (ctx.now(), self.settings().session_timeout);
         let Some(dispatch) = &mut self.dispatch else { return };
         let mut lost = Vec::new();
         for worker in dispatch.timed_out_workers(timeout, now) {

@@ -35,9 +35,8 @@ pub struct TaskQueue {
     /// Processing time of a task. Default: 10 ms.
     pub work: Distribution,
     /// Share of deliveries that fail, at random. Default: 0%.
-    #[serde(alias = "failure_rate")]
-    #[describe(prefer_alias)]
-    pub failures: Ratio,
+    #[serde(alias = "failures")]
+    pub failure_rate: Ratio,
     /// Every n-th task is a poison message: it fails on every delivery. Default: 0, none.
     pub poison: u32,
     /// Point at which the queue deletes a delivered task. Default: `Manual`.
@@ -47,34 +46,28 @@ pub struct TaskQueue {
     pub visibility_timeout: Option<SimDuration>,
     /// Whether workers extend the visibility timeout of their outstanding tasks, SQS's `ChangeMessageVisibility`.
     /// Default: false.
-    #[serde(alias = "extend_visibility")]
-    #[describe(prefer_alias)]
-    pub extend: bool,
+    #[serde(alias = "extend")]
+    pub extend_visibility: bool,
     /// Time without a message after which workers and brokers consider a connection lost. When a process exits, its
     /// connections close immediately. RabbitMQ waits 2 to 3 times its `heartbeat`. Default: 60 s.
-    #[serde(alias = "session_timeout")]
-    #[describe(prefer_alias)]
-    pub heartbeat: SimDuration,
+    #[serde(alias = "heartbeat")]
+    pub session_timeout: SimDuration,
     /// Time before the queue delivers a failed task again. Default: none.
-    #[serde(alias = "backoff")]
-    #[describe(prefer_alias)]
-    pub retry: Backoff,
+    #[serde(alias = "retry")]
+    pub backoff: Backoff,
     /// Maximum number of deliveries before a task is dead-lettered, SQS's `maxReceiveCount`. 0 means no limit. Default:
     /// 21, matching RabbitMQ 4's `delivery-limit` of 20 redeliveries.
-    #[serde(alias = "attempts")]
-    #[describe(prefer_alias)]
-    pub delivery_limit: u32,
+    #[serde(alias = "delivery_limit")]
+    pub attempts: u32,
     /// Whether the store ignores duplicate results of the same task. Default: false.
     pub idempotent: bool,
     /// Time that the store takes to write a result. Default: 0.
-    #[serde(alias = "store_write_time")]
-    #[describe(prefer_alias)]
-    pub store_write: SimDuration,
+    #[serde(alias = "store_write")]
+    pub store_write_time: SimDuration,
     /// Maximum number of concurrent writes at the store. Further writes are rejected, and their tasks fail. Default: 0,
     /// no limit.
-    #[serde(alias = "store_concurrency")]
-    #[describe(prefer_alias)]
-    pub store_limit: u32,
+    #[serde(alias = "store_limit")]
+    pub store_concurrency: u32,
 }
 
 /// Replication of the queue across the brokers.
@@ -97,9 +90,8 @@ pub enum Queue {
         synchronise: bool,
         /// Time without a message after which a broker considers another broker down, RabbitMQ's `net_ticktime`.
         /// Default: 60 s.
-        #[serde(default = "minute", alias = "net_ticktime")]
-        #[describe(prefer_alias)]
-        tick: SimDuration,
+        #[serde(default = "minute", alias = "tick")]
+        net_ticktime: SimDuration,
     },
 }
 
@@ -142,17 +134,17 @@ impl Default for TaskQueue {
             prefetch: 1,
             concurrency: 1,
             work: Distribution::Fixed(SimDuration::ms(10)),
-            failures: Ratio::default(),
+            failure_rate: Ratio::default(),
             poison: 0,
             acknowledge: Acknowledge::Manual,
             visibility_timeout: None,
-            extend: false,
-            heartbeat: minute(),
-            retry: Backoff::None,
-            delivery_limit: 21,
+            extend_visibility: false,
+            session_timeout: minute(),
+            backoff: Backoff::None,
+            attempts: 21,
             idempotent: false,
-            store_write: SimDuration::ZERO,
-            store_limit: 0,
+            store_write_time: SimDuration::ZERO,
+            store_concurrency: 0,
         }
     }
 }
@@ -172,19 +164,19 @@ impl TaskQueue {
 
     /// Returns the rule for failed deliveries.
     pub(super) fn redelivery(&self) -> Redelivery {
-        Redelivery { attempts: Some(self.delivery_limit).filter(|limit| *limit > 0), backoff: self.retry }
+        Redelivery { attempts: Some(self.attempts).filter(|limit| *limit > 0), backoff: self.backoff }
     }
 
     /// Returns the interval at which a worker reports its deliveries to its broker.
     pub(super) fn report_interval(&self) -> SimDuration {
-        let shortest = self.visibility_timeout.map_or(self.heartbeat, |timeout| timeout.min(self.heartbeat));
+        let shortest = self.visibility_timeout.map_or(self.session_timeout, |timeout| timeout.min(self.session_timeout));
         SimDuration(shortest.0 / 4).min(MAX_REPORT_INTERVAL)
     }
 
     /// Returns the interval at which brokers exchange leader and mirror status.
     pub(super) fn gossip_interval(&self) -> SimDuration {
-        if let Queue::Classic { tick, .. } = self.queue {
-            SimDuration(tick.0 / 4).min(MAX_REPORT_INTERVAL)
+        if let Queue::Classic { net_ticktime, .. } = self.queue {
+            SimDuration(net_ticktime.0 / 4).min(MAX_REPORT_INTERVAL)
         } else {
             MAX_REPORT_INTERVAL
         }
@@ -218,16 +210,16 @@ impl TaskQueue {
         if let Err(reason) = self.redelivery().check_backoff() {
             return fail("retry", reason);
         }
-        let tick = if let Queue::Classic { tick, .. } = self.queue { tick } else { minute() };
+        let net_ticktime = if let Queue::Classic { net_ticktime, .. } = self.queue { net_ticktime } else { minute() };
         let timeout = self.visibility_timeout.unwrap_or(minute());
         for (field, length) in
-            [("heartbeat", self.heartbeat), ("visibility_timeout", timeout), ("queue", tick)]
+            [("heartbeat", self.session_timeout), ("visibility_timeout", timeout), ("queue", net_ticktime)]
         {
             if length < MIN_TIMEOUT {
                 return fail(field, format!("{MIN_TIMEOUT} at least, found {length}"));
             }
         }
-        if self.extend && self.visibility_timeout.is_none() {
+        if self.extend_visibility && self.visibility_timeout.is_none() {
             return fail("extend", "requires visibility_timeout".into());
         }
         Ok(())

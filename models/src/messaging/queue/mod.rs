@@ -164,9 +164,9 @@ impl Model for TaskQueue {
 
     /// `messaging/knobs.rs` says which settings are left out, and why.
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
-        let mut knobs = vec![Knob::scaled("session_timeout", self.heartbeat, SOONER)];
-        if let Queue::Classic { tick, .. } = self.queue {
-            knobs.push(Knob::scaled("queue.Classic.tick", tick, SOONER));
+        let mut knobs = vec![Knob::scaled("session_timeout", self.session_timeout, SOONER)];
+        if let Queue::Classic { net_ticktime, .. } = self.queue {
+            knobs.push(Knob::scaled("queue.Classic.tick", net_ticktime, SOONER));
         }
         knobs
     }

@@ -81,15 +81,15 @@ impl Node for Store {
         if self.seen.contains(&origin) {
             return self.reply_after_sync(PendingReply::Worker(from, delivery), ctx);
         }
-        if settings.store_limit > 0 && self.writing.len() >= settings.store_limit as usize {
+        if settings.store_concurrency > 0 && self.writing.len() >= settings.store_concurrency as usize {
             return ctx.send(from, Message::Written { delivery, taken: false });
         }
         self.last_write += 1;
         self.writing.insert(self.last_write, (origin, value));
-        if settings.store_write == SimDuration::ZERO {
+        if settings.store_write_time == SimDuration::ZERO {
             self.write(self.last_write, ctx);
         } else {
-            ctx.arm(Timer::Store(self.last_write), ctx.slowed(settings.store_write));
+            ctx.arm(Timer::Store(self.last_write), ctx.slowed(settings.store_write_time));
         }
     }
 

@@ -94,7 +94,7 @@ impl Node for Worker {
     fn on_timer(&mut self, timer: Timer, ctx: &mut Ctx<'_>) {
         match timer {
             Timer::Report => {
-                if ctx.now().since(self.last_heard) >= self.shared.settings.heartbeat {
+                if ctx.now().since(self.last_heard) >= self.shared.settings.session_timeout {
                     self.switch_broker(ctx);
                 }
                 self.report(ctx);
@@ -191,7 +191,7 @@ impl Worker {
                 self.jobs.insert(delivery, Job { value, fails: false, tries: 0 });
                 continue;
             }
-            let (work, failed) = (settings.work.sample(ctx.rng()), ctx.rng().chance(settings.failures.get()));
+            let (work, failed) = (settings.work.sample(ctx.rng()), ctx.rng().chance(settings.failure_rate.get()));
             let poison = u64::from(settings.poison);
             let fails = failed || poison > 0 && delivery.0 % poison == poison - 1;
             if self.jobs.is_empty() {

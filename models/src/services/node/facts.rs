@@ -23,7 +23,7 @@ impl ServiceNode {
         let mut instance = Instance::new(part.name);
         match (&self.role, &part.kind) {
             (Role::Server(server), PartKind::Service(spec, _)) => {
-                instance = instance.workers(spec.workers).queue_capacity(spec.room).stopped(server.is_down());
+                instance = instance.workers(spec.workers).queue_capacity(spec.queue_capacity).stopped(server.is_down());
                 if let Some(endpoints) = &part.endpoints {
                     let machine = endpoints.machine(self.caller.me.index() as u32 - part.first);
                     instance = instance.ready(machine.ready.is_some());
@@ -42,7 +42,7 @@ impl ServiceNode {
                 return relay.show_facts(part, view);
             }
             (Role::Topic(topic), PartKind::Topic(spec)) => {
-                instance = instance.queue_capacity(spec.room);
+                instance = instance.queue_capacity(spec.queue_capacity);
                 view.show(&Occupancy::new(0, topic.lag()));
                 show_subscriptions(part, spec, view);
             }
@@ -108,7 +108,7 @@ fn policies_path(part: &Part, edge: usize) -> Option<String> {
         PartKind::Service(spec, _) => {
             let own = &part.edges[edge].spec;
             // A compiled call to a proxy has `cancels` set.
-            let is_own = |call: &Edge| call == own || *own == Edge { cancels: true, ..call.clone() };
+            let is_own = |call: &Edge| call == own || *own == Edge { propagate_cancel: true, ..call.clone() };
             let step = spec.steps.iter().position(|step| matches!(step, Step::Call(call) if is_own(call)))?;
             let name = &part.name;
             let key = if name.contains('.') { format!("[\"{name}\"]") } else { format!(".{name}") };

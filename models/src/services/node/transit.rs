@@ -29,7 +29,7 @@ impl Part {
     /// Returns whether the order of some of this part's messages matters.
     pub(super) fn keeps_order(&self) -> bool {
         self.is_proxy()
-            || self.edges.iter().any(|edge| edge.spec.cancels || edge.pool.is_some())
+            || self.edges.iter().any(|edge| edge.spec.propagate_cancel || edge.pool.is_some())
             || self.cluster().is_some()
             || self.has_lasting_connections()
     }
@@ -118,7 +118,7 @@ fn connection(plan: &Plan, (from, to): (Peer, Peer), message: &Message) -> Optio
             Connection::Proxied(edge, to)
         }
         Message::Call { edge, attempt, .. } | Message::Cancel { edge, attempt, .. } => {
-            let cancels = plan.part_of(from).edges.get(usize::from(edge))?.spec.cancels;
+            let cancels = plan.part_of(from).edges.get(usize::from(edge))?.spec.propagate_cancel;
             return cancels.then_some(Connection::OfAttempt(edge, attempt));
         }
         Message::Ask(DbCall { edge, attempt, .. }) | Message::Unask { edge, attempt, .. } => {

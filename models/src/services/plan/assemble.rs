@@ -104,16 +104,16 @@ impl Assembler<'_, '_> {
             Step::Lock { name, mode, timeout, steps } => self.hold(name, *mode, *timeout, steps),
             Step::Saga(stages) => self.saga(stages),
             Step::Call(edge) | Step::Publish(edge) => self.calls(std::slice::from_ref(edge), 1, None),
-            Step::All { calls, need } => self.calls(calls, 1, *need),
-            Step::Spread { call, copies, need } => self.calls(std::slice::from_ref(call), *copies, *need),
+            Step::All { calls, required } => self.calls(calls, 1, *required),
+            Step::Spread { call, copies, required } => self.calls(std::slice::from_ref(call), *copies, *required),
             Step::Maybe(chance, inner) => self.ahead_of(|this| {
                 this.steps(inner);
                 Op::Chance(chance.get(), this.here())
             }),
-            Step::Cached { cache, coalesce, miss } => self.ahead_of(|this| {
+            Step::Cached { cache, coalesce, on_miss } => self.ahead_of(|this| {
                 let number = this.program.caches.len() as u16;
                 this.program.caches.push((*cache, *coalesce));
-                this.steps(miss);
+                this.steps(on_miss);
                 this.push(Op::Fill(number));
                 Op::Lookup(number, this.here())
             }),

@@ -22,7 +22,7 @@ impl Infrastructure for Service {
                 PartKind::Scaler(_) | PartKind::Controller(_) if self.control_plane_zone.is_none() => {
                     hosting.replicated.push(node(0));
                 }
-                PartKind::Topic(spec) if spec.broker.is_none() && spec.places.is_empty() => {
+                PartKind::Topic(spec) if spec.broker.is_none() && spec.zones.is_empty() => {
                     hosting.replicated.push(node(0));
                 }
                 PartKind::Store(db) => {

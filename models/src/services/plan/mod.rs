@@ -189,7 +189,7 @@ impl Part {
     fn new(service: &Service, label: &str, first: u32, zones: Vec<u16>, kind: PartKind) -> Part {
         let count = zones.len() as u32;
         let registered = match &kind {
-            PartKind::Service(spec, _) => spec.registered.clone(),
+            PartKind::Service(spec, _) => spec.discovery.clone(),
             PartKind::Store(db) => vec![(SimDuration::ZERO, db.entry_nodes.clone().collect::<Vec<_>>())],
             _ => Vec::new(),
         };
@@ -238,17 +238,17 @@ impl Plan {
             let first = parts.last().map_or(0, |part: &Part| part.first + part.count);
             parts.push(Part::new(service, label, first, zones, kind));
         };
-        add(&mut parts, "users", service.users.nodes, &service.users.places, PartKind::Users);
+        add(&mut parts, "users", service.users.nodes, &service.users.zones, PartKind::Users);
         for (label, spec) in &service.services {
             let kind = PartKind::Service(Box::new(spec.resolved()), Program::default());
-            add(&mut parts, label, spec.nodes(), &spec.places, kind);
+            add(&mut parts, label, spec.nodes(), &spec.zones, kind);
         }
         for (label, spec) in &service.topics {
-            add(&mut parts, label, spec.node_count(), &spec.places, PartKind::Topic(spec.clone()));
+            add(&mut parts, label, spec.node_count(), &spec.zones, PartKind::Topic(spec.clone()));
         }
         for (label, spec) in &service.stores {
             let db = EmbeddedDb::new(spec);
-            add(&mut parts, label, spec.node_count(), &spec.places, PartKind::Store(Arc::new(db)));
+            add(&mut parts, label, spec.node_count(), &spec.zones, PartKind::Store(Arc::new(db)));
         }
         // Part 0 is the users, so services start at index 1.
         for (of, (label, spec)) in (1..).zip(&service.services) {
@@ -382,7 +382,7 @@ impl Plan {
 
     /// Returns whether the calls on an edge retransmit.
     pub(in crate::services) fn uses_tcp(&self, edge: &PlanEdge) -> bool {
-        self.tcp || edge.pool.is_some() || edge.spec.connect.is_some()
+        self.tcp || edge.pool.is_some() || edge.spec.connect_timeout.is_some()
     }
 
     /// Returns the callee of the pool at this index in `caller.pools`.
@@ -423,7 +423,7 @@ impl Part {
 fn cancel_calls_to_proxies(parts: &mut [Part]) {
     let proxies: Vec<bool> = parts.iter().map(Part::is_proxy).collect();
     for edge in parts.iter_mut().flat_map(|part| &mut part.edges) {
-        edge.spec.cancels |= proxies[usize::from(edge.to)];
+        edge.spec.propagate_cancel |= proxies[usize::from(edge.to)];
     }
 }
 

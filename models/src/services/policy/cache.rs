@@ -16,9 +16,9 @@ use crate::kit::hash::unit;
 #[serde(deny_unknown_fields)]
 pub struct CacheConfig {
     /// Maximum number of entries, at least 1.
-    #[serde(rename = "capacity", alias = "room")]
+    #[serde(alias = "room")]
     #[describe(size)]
-    pub room: u32,
+    pub capacity: u32,
     /// Time to live of an entry. Default: unlimited.
     #[serde(default)]
     pub ttl: Option<SimDuration>,
@@ -37,9 +37,8 @@ pub struct CacheConfig {
     /// The beta parameter of XFetch early recomputation, above 0. An entry is recomputed early when −beta·delta·ln U
     /// reaches its remaining time to live. Delta is the time that its computation took, and U is uniform in 0..1. The
     /// paper uses 1. Default: none.
-    #[serde(default, alias = "xfetch_beta")]
-    #[describe(prefer_alias)]
-    pub early: Option<f64>,
+    #[serde(default, alias = "early")]
+    pub xfetch_beta: Option<f64>,
     /// Eviction policy of a full cache. Default: `Lru`.
     #[serde(default)]
     pub evict: Evict,
@@ -85,14 +84,14 @@ pub struct Cache {
 impl CacheConfig {
     /// Creates settings for a cache of the given capacity whose entries never expire.
     #[must_use]
-    pub fn new(room: u32) -> CacheConfig {
+    pub fn new(capacity: u32) -> CacheConfig {
         CacheConfig {
-            room,
+            capacity,
             ttl: None,
             jitter: Ratio::ZERO,
             refresh_after: None,
             negative_ttl: None,
-            early: None,
+            xfetch_beta: None,
             evict: Evict::default(),
         }
     }
@@ -102,13 +101,13 @@ impl CacheConfig {
     /// # Errors
     /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
-        if self.room == 0 {
+        if self.capacity == 0 {
             return Err("capacity: at least 1".into());
         }
-        if self.refresh_after.is_some() && self.early.is_some() {
+        if self.refresh_after.is_some() && self.xfetch_beta.is_some() {
             return Err("refresh_after: cannot be combined with xfetch_beta; set only one".into());
         }
-        match self.early {
+        match self.xfetch_beta {
             Some(beta) if !(beta.is_finite() && beta > 0.0) => {
                 Err(format!("xfetch_beta: a finite number above 0, found {beta}"))
             }
@@ -149,7 +148,7 @@ impl Cache {
             return Lookup::Old;
         }
         let left = item.expires.since(now);
-        match self.config.early {
+        match self.config.xfetch_beta {
             Some(beta) if item.took.0 as f64 * beta * -libm::log(u) >= left.0 as f64 => Lookup::Early,
             _ => Lookup::Hit,
         }
@@ -196,7 +195,7 @@ impl Cache {
             self.items[slot as usize] = item;
             return;
         }
-        let full = self.items.len() >= self.config.room as usize;
+        let full = self.items.len() >= self.config.capacity as usize;
         let slot = match if full { self.order.evict(self.draw) } else { None } {
             Some(slot) => {
                 self.slots.remove(&self.items[slot as usize].key);
@@ -358,11 +357,11 @@ mod tests {
     fn an_entry_is_recomputed_early_with_the_probability_of_xfetch() {
         // With time `left` until expiry, XFetch recomputes early with probability P(−βδ ln U ≥ left) = exp(−left / βδ).
         // At left = βδ, that is 1/e.
-        let (ttl, early) = (Some(SimDuration(1000)), Some(2.0));
-        let config = CacheConfig { ttl, early, ..CacheConfig::new(1) };
+        let (ttl, xfetch_beta) = (Some(SimDuration(1000)), Some(2.0));
+        let config = CacheConfig { ttl, xfetch_beta, ..CacheConfig::new(1) };
         let (mut cache, mut rng) = (Cache::new(config), Rng::from_key(2));
         cache.put(7, SimDuration(100), Time(0));
-        let mut early = |now: u64| {
+        let mut xfetch_beta = |now: u64| {
             let found = (0..20_000).filter(|_| cache.get(7, Time(now), &mut rng) == Lookup::Early).count();
             found as f64 / 20_000.0
         };

@@ -15,9 +15,9 @@ pub struct DedupConfig {
     /// Time to live of a stored reply.
     pub ttl: SimDuration,
     /// Maximum number of stored replies. A full store drops the oldest.
-    #[serde(rename = "capacity", alias = "room")]
+    #[serde(alias = "room")]
     #[describe(size)]
-    pub room: u32,
+    pub capacity: u32,
 }
 
 /// The state of an idempotency key when a request arrives.
@@ -80,7 +80,7 @@ impl Dedup {
     fn expire(&mut self, now: Time) {
         while let Some(&(since, key)) = self.order.front() {
             let old = since + self.config.ttl <= now;
-            if !old && self.keys.len() < self.config.room as usize {
+            if !old && self.keys.len() < self.config.capacity as usize {
                 break;
             }
             self.order.pop_front();
@@ -99,7 +99,7 @@ mod tests {
 
     #[test]
     fn a_key_is_done_once_until_it_is_forgotten() {
-        let mut store = Dedup::new(DedupConfig { ttl: SimDuration(100), room: 2 });
+        let mut store = Dedup::new(DedupConfig { ttl: SimDuration(100), capacity: 2 });
         assert_eq!(store.admit(1, Time(0)), KeyState::New);
         assert_eq!(store.admit(1, Time(5)), KeyState::Running);
         store.complete(1, Outcome::Ok);

@@ -23,9 +23,8 @@ pub enum Discipline {
     /// longer than `target`, if the queue has not been empty for `interval`.
     AdaptiveLifo {
         /// Maximum queue length that is served first in, first out.
-        #[serde(alias = "lifo_threshold")]
-        #[describe(prefer_alias)]
-        above: u32,
+        #[serde(alias = "above")]
+        lifo_threshold: u32,
         /// Maximum wait once the queue has been non-empty for `interval`, above 0.
         target: SimDuration,
         /// Time for which the queue must stay non-empty before `target` applies, above 0. Until `target` applies,
@@ -204,8 +203,8 @@ impl Queue {
                 let first = self.classes.values_mut().find_map(VecDeque::pop_front);
                 first.map_or(Next::Empty, |w| Next::Serve(w.work))
             }
-            Discipline::AdaptiveLifo { above, target, interval } => {
-                self.pop_adaptive_lifo(above, target, interval, now)
+            Discipline::AdaptiveLifo { lifo_threshold, target, interval } => {
+                self.pop_adaptive_lifo(lifo_threshold, target, interval, now)
             }
             Discipline::CoDel { target, interval } => self.pop_codel(target, interval, now),
         }

@@ -42,7 +42,7 @@ pub(crate) struct CpuShares {
 /// Returns the fraction of a core that each of `steps` running steps receives.
 fn speed(cores: &Cores, steps: usize) -> f64 {
     let load = steps as f64 / f64::from(cores.count);
-    if load <= 1.0 { 1.0 } else { 1.0 / (load * (1.0 + cores.switching.get() * (load - 1.0))) }
+    if load <= 1.0 { 1.0 } else { 1.0 / (load * (1.0 + cores.context_switch_cost.get() * (load - 1.0))) }
 }
 
 impl CpuShares {
@@ -145,9 +145,9 @@ mod tests {
 
     #[test]
     fn more_steps_than_cores_share_them() {
-        let cores = Cores { count: 8, switching: Ratio::ZERO, quota: None };
+        let cores = Cores { count: 8, context_switch_cost: Ratio::ZERO, quota: None };
         assert_eq!([1, 8, 16, 32].map(|steps| speed(&cores, steps)), [1.0, 1.0, 0.5, 0.25]);
-        let costly = Cores { switching: Ratio::new(0.1).expect("a share"), ..cores };
+        let costly = Cores { context_switch_cost: Ratio::new(0.1).expect("a share"), ..cores };
         assert_eq!([8, 16].map(|steps| speed(&costly, steps)), [1.0, 0.5 / 1.1]);
     }
 }

@@ -29,7 +29,7 @@ impl Subscription {
     /// Returns whether `now` is within the subscription's daily delivery window.
     fn is_open(&self, now: Time) -> bool {
         let within = SimDuration(now.0 % DAY.0);
-        self.hours.is_none_or(|(from, until)| match from <= until {
+        self.delivery_window.is_none_or(|(from, until)| match from <= until {
             true => from <= within && within < until,
             false => from <= within || within < until,
         })
@@ -98,7 +98,7 @@ impl Topic {
     /// Schedules the next opening of each subscription that has a delivery window.
     pub(in crate::services) fn start(&self, spec: &TopicSpec, timers: &mut Timers, now: Time) {
         for (number, subscription) in (0..).zip(&spec.subscriptions) {
-            if let Some((from, _)) = subscription.hours {
+            if let Some((from, _)) = subscription.delivery_window {
                 let today = Time(now.0 / DAY.0 * DAY.0) + from;
                 timers.at(if today > now { today } else { today + DAY }, Wake::Open { subscription: number });
             }
@@ -127,7 +127,7 @@ impl Topic {
         ctx: &mut Ctx<'_>,
     ) -> bool {
         let full = |queue: &SubscriptionQueue| {
-            spec.room.is_some_and(|capacity| queue.len() - queue.in_flight as usize >= capacity as usize)
+            spec.queue_capacity.is_some_and(|capacity| queue.len() - queue.in_flight as usize >= capacity as usize)
         };
         if self.queues.iter().any(full) {
             ctx.mark("topic full");
@@ -164,7 +164,7 @@ impl Topic {
         if !spec.subscriptions[usize::from(number)].is_open(ctx.now()) {
             return;
         }
-        while queue.in_flight < spec.subscriptions[usize::from(number)].at_once {
+        while queue.in_flight < spec.subscriptions[usize::from(number)].concurrency {
             let Some(slot) = queue.due.pop_front().or_else(|| queue.waiting.pop_front()) else { return };
             queue.in_flight += 1;
             let key = queue.messages[slot as usize].baggage.key;

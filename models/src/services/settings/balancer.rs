@@ -10,9 +10,8 @@ use crate::services::policy::BreakerConfig;
 #[serde(deny_unknown_fields, default)]
 pub struct BalancerConfig {
     /// Algorithm that chooses among the available instances. Default: `RoundRobin`.
-    #[serde(alias = "algorithm")]
-    #[describe(prefer_alias)]
-    pub choose: Choice,
+    #[serde(alias = "choose")]
+    pub algorithm: Choice,
     /// Whether the balancer prefers instances in the caller's own zone, as long as one is available there. Default:
     /// false.
     ///
@@ -61,9 +60,8 @@ pub enum Choice {
     /// Consistent hashing of the call's key on a ring.
     ConsistentHash {
         /// Number of points on the ring for each instance. The ring has at most 10 million points.
-        #[serde(alias = "virtual_nodes")]
-        #[describe(prefer_alias)]
-        points: u32,
+        #[serde(alias = "points")]
+        virtual_nodes: u32,
         /// Bounded load: maximum number of pending calls of an instance, as a multiple of the mean. Above 1. Default:
         /// none.
         #[serde(default)]
@@ -100,7 +98,7 @@ pub enum Retries {
 impl Default for BalancerConfig {
     fn default() -> BalancerConfig {
         BalancerConfig {
-            choose: Choice::default(),
+            algorithm: Choice::default(),
             zone_aware: false,
             per_connection: false,
             retries: None,
@@ -120,30 +118,25 @@ impl Default for BalancerConfig {
 #[serde(deny_unknown_fields)]
 pub struct Outliers {
     /// Number of consecutive failures that ejects an instance.
-    #[serde(alias = "consecutive_failures")]
-    #[describe(prefer_alias)]
-    pub failures: u32,
+    #[serde(alias = "failures")]
+    pub consecutive_failures: u32,
     /// Length of the first ejection. The n-th ejection in short succession lasts n times as long.
-    #[serde(alias = "base_ejection_time")]
-    #[describe(prefer_alias)]
-    pub eject_for: SimDuration,
+    #[serde(alias = "eject_for")]
+    pub base_ejection_time: SimDuration,
     /// Maximum share of the instances that are ejected at the same time.
-    #[serde(alias = "max_share")]
-    #[describe(prefer_alias)]
-    pub at_most: Ratio,
+    #[serde(alias = "at_most")]
+    pub max_share: Ratio,
     /// Ejection of instances by their success rate. Default: none, so only consecutive failures count.
     #[serde(default)]
     pub rate: Option<RateOutliers>,
     /// Maximum length of an ejection. If `base_ejection_time` is longer, that is the maximum instead. This is Envoy's
     /// `max_ejection_time`. Default: 300 s.
-    #[serde(default = "five_minutes", alias = "max_ejection_time")]
-    #[describe(prefer_alias)]
-    pub eject_for_most: SimDuration,
+    #[serde(default = "five_minutes", alias = "eject_for_most")]
+    pub max_ejection_time: SimDuration,
     /// Each time an instance stays available for this long, its next ejection becomes shorter by `base_ejection_time`.
     /// This is Envoy's `interval`. Default: 10 s.
-    #[serde(default = "ten_seconds", alias = "decay_interval")]
-    #[describe(prefer_alias)]
-    pub forgives_every: SimDuration,
+    #[serde(default = "ten_seconds", alias = "forgives_every")]
+    pub decay_interval: SimDuration,
 }
 
 fn five_minutes() -> SimDuration {
@@ -209,23 +202,19 @@ impl Default for OutlierDetection {
 #[serde(deny_unknown_fields)]
 pub struct RateOutliers {
     /// Interval between comparisons of the success rates. Envoy uses 10 s.
-    #[serde(alias = "interval")]
-    #[describe(prefer_alias)]
-    pub every: SimDuration,
+    #[serde(alias = "every")]
+    pub interval: SimDuration,
     /// Minimum number of calls in an interval. With fewer, an instance's success rate does not count. Envoy uses 100.
-    #[serde(alias = "minimum_calls")]
-    #[describe(prefer_alias)]
-    pub least: u32,
+    #[serde(alias = "least")]
+    pub minimum_calls: u32,
     /// An instance is ejected if its success rate is more than this many standard deviations below the mean. Envoy uses
     /// 1.9.
-    #[serde(alias = "stdev_factor")]
-    #[describe(prefer_alias)]
-    pub deviations: f64,
+    #[serde(alias = "deviations")]
+    pub stdev_factor: f64,
     /// Minimum number of instances with enough calls. With fewer, success rates are not compared. Envoy uses 5.
     /// Default: 1.
-    #[serde(default = "one", alias = "minimum_hosts")]
-    #[describe(prefer_alias)]
-    pub hosts: u32,
+    #[serde(default = "one", alias = "hosts")]
+    pub minimum_hosts: u32,
 }
 
 /// Active health checks.
@@ -233,19 +222,16 @@ pub struct RateOutliers {
 #[serde(deny_unknown_fields)]
 pub struct HealthCheck {
     /// Interval between the checks of an instance, at least 1 ms.
-    #[serde(alias = "interval")]
-    #[describe(prefer_alias)]
-    pub every: SimDuration,
+    #[serde(alias = "every")]
+    pub interval: SimDuration,
     /// Timeout of a check, at most `interval`.
     pub timeout: SimDuration,
     /// Number of consecutive failed checks after which an instance is excluded.
-    #[serde(alias = "unhealthy_threshold")]
-    #[describe(prefer_alias)]
-    pub down_after: u32,
+    #[serde(alias = "down_after")]
+    pub unhealthy_threshold: u32,
     /// Number of consecutive successful checks after which an instance is available again.
-    #[serde(alias = "healthy_threshold")]
-    #[describe(prefer_alias)]
-    pub up_after: u32,
+    #[serde(alias = "up_after")]
+    pub healthy_threshold: u32,
 }
 
 /// Maximum number of points on a ring.
@@ -258,7 +244,7 @@ impl BalancerConfig {
     /// Returns whether a retry avoids the instance of the previous attempt.
     #[must_use]
     pub fn retries_elsewhere(&self) -> bool {
-        self.retries.map_or(!self.choose.is_by_key(), |retries| retries == Retries::Elsewhere)
+        self.retries.map_or(!self.algorithm.is_by_key(), |retries| retries == Retries::Elsewhere)
     }
 
     /// Checks every field against the number of instances.
@@ -266,17 +252,17 @@ impl BalancerConfig {
     /// # Errors
     /// Returns the invalid field and the reason.
     pub fn validate(&self, instances: u32) -> Result<(), (&'static str, String)> {
-        match self.choose {
+        match self.algorithm {
             Choice::BestOf(0) => return Err(("choose", "BestOf: at least 1".into())),
             Choice::Range { keys: 0 } => return Err(("choose", "keys: at least 1".into())),
-            Choice::ConsistentHash { points: 0, .. } => {
+            Choice::ConsistentHash { virtual_nodes: 0, .. } => {
                 return Err(("choose", "virtual_nodes: at least 1 for each instance".into()));
             }
-            Choice::ConsistentHash { points, .. }
-                if u64::from(points) * u64::from(instances) > POINTS_MAX =>
+            Choice::ConsistentHash { virtual_nodes, .. }
+                if u64::from(virtual_nodes) * u64::from(instances) > POINTS_MAX =>
             {
                 let reason = format!(
-                    "virtual_nodes: at most {POINTS_MAX} on the whole ring; {instances} instances with {points} each"
+                    "virtual_nodes: at most {POINTS_MAX} on the whole ring; {instances} instances with {virtual_nodes} each"
                 );
                 return Err(("choose", reason));
             }
@@ -308,25 +294,25 @@ impl BalancerConfig {
 
 impl Outliers {
     fn validate(&self) -> Result<(), String> {
-        if self.failures == 0 {
+        if self.consecutive_failures == 0 {
             return Err("consecutive_failures: at least 1 in a row".into());
         }
-        if self.eject_for == SimDuration::ZERO {
+        if self.base_ejection_time == SimDuration::ZERO {
             return Err("base_ejection_time: a length above 0".into());
         }
-        if self.at_most.get() <= 0.0 {
+        if self.max_share.get() <= 0.0 {
             return Err("max_share: must be above 0; to disable ejection, remove `outliers`".into());
         }
-        if self.forgives_every < MIN_INTERVAL {
+        if self.decay_interval < MIN_INTERVAL {
             return Err(format!("decay_interval: at least {MIN_INTERVAL}"));
         }
         match self.rate {
-            Some(rate) if rate.every < MIN_INTERVAL => {
+            Some(rate) if rate.interval < MIN_INTERVAL => {
                 Err(format!("rate: interval: at least {MIN_INTERVAL}"))
             }
-            Some(rate) if rate.least == 0 => Err("rate: minimum_calls: at least 1".into()),
-            Some(rate) if !(rate.deviations.is_finite() && rate.deviations > 0.0) => {
-                Err(format!("rate: stdev_factor: a finite number above 0, found {}", rate.deviations))
+            Some(rate) if rate.minimum_calls == 0 => Err("rate: minimum_calls: at least 1".into()),
+            Some(rate) if !(rate.stdev_factor.is_finite() && rate.stdev_factor > 0.0) => {
+                Err(format!("rate: stdev_factor: a finite number above 0, found {}", rate.stdev_factor))
             }
             _ => Ok(()),
         }
@@ -353,16 +339,16 @@ impl OutlierDetection {
 
 impl HealthCheck {
     fn validate(&self) -> Result<(), String> {
-        if self.every < MIN_INTERVAL {
+        if self.interval < MIN_INTERVAL {
             return Err(format!("interval: at least {MIN_INTERVAL}"));
         }
-        if self.timeout == SimDuration::ZERO || self.timeout > self.every {
+        if self.timeout == SimDuration::ZERO || self.timeout > self.interval {
             return Err(format!(
                 "timeout ({}): above 0, and at most interval ({}): each check must finish before the next is sent",
-                self.timeout, self.every
+                self.timeout, self.interval
             ));
         }
-        if self.down_after == 0 || self.up_after == 0 {
+        if self.unhealthy_threshold == 0 || self.healthy_threshold == 0 {
             return Err("unhealthy_threshold and healthy_threshold: must be at least 1".into());
         }
         Ok(())

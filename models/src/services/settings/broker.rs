@@ -130,7 +130,7 @@ impl TopicSpec {
         let subscriber = |(index, subscription): (usize, &Subscription)| Subscriber {
             name: subscription.name().to_string(),
             instances: instances(index),
-            concurrency: subscription.at_once,
+            concurrency: subscription.concurrency,
             redelivery: subscription.redelivery(),
         };
         let subscriptions = self.subscriptions.iter().enumerate().map(subscriber).collect();
@@ -149,7 +149,7 @@ impl Service {
         if !(1..=BROKERS_MAX).contains(&topic.brokers()) {
             return refuse(format!("{path}.nodes"), format!("1 to {BROKERS_MAX}, found {}", topic.brokers()));
         }
-        if topic.room.is_some() {
+        if topic.queue_capacity.is_some() {
             return refuse(format!("{path}.queue_capacity"), "only for a topic without `broker`");
         }
         for (index, subscription) in topic.subscriptions.iter().enumerate() {
@@ -189,7 +189,7 @@ impl Service {
                           and `priority` apply";
             return refuse(format!("{path}.deliver"), reason);
         }
-        if subscription.hours.is_some() {
+        if subscription.delivery_window.is_some() {
             return refuse(format!("{path}.delivery_window"), "only for a topic without `broker`");
         }
         if subscription.blocking_retries == Some(false) && broker.model().retries_in_place() {

@@ -105,8 +105,8 @@ pub struct Users {
     pub nodes: u32,
     /// Zones of the nodes, assigned round-robin. A zone fault also affects the users in that zone. Default: none, and no
     /// such fault. With a node for each of `cluster.zones`, the users have the latencies of those.
-    #[serde(default, rename = "zones", alias = "places")]
-    pub places: Vec<String>,
+    #[serde(default, alias = "places")]
+    pub zones: Vec<String>,
     /// Calls that users can make. The operation `Invoke(i)` makes call i; any other operation makes the first call.
     /// The scenario's `load` finds a call by its `to` and `route`, and adds those that are missing. Default: none.
     #[serde(default)]
@@ -120,7 +120,7 @@ impl Users {
     /// Returns the users' relation to the zones. A few nodes do not stand for all of `cluster_zones`.
     pub(in crate::services) fn location(&self, cluster_zones: &[String]) -> UserLocation {
         match cluster_zones.len() {
-            _ if !self.places.is_empty() => UserLocation::Inside,
+            _ if !self.zones.is_empty() => UserLocation::Inside,
             zones if (1..=self.nodes as usize).contains(&zones) => UserLocation::Near,
             _ => UserLocation::Nowhere,
         }
@@ -129,7 +129,7 @@ impl Users {
 
 impl Default for Users {
     fn default() -> Users {
-        Users { nodes: 1, places: Vec::new(), calls: Vec::new(), connections: IndexMap::new() }
+        Users { nodes: 1, zones: Vec::new(), calls: Vec::new(), connections: IndexMap::new() }
     }
 }
 
@@ -162,8 +162,8 @@ pub struct ServiceSpec {
     #[serde(default)]
     pub queue: Discipline,
     /// Maximum queue length; the instance rejects further requests. Default: unlimited.
-    #[serde(default, rename = "queue_capacity", alias = "room")]
-    pub room: Option<u32>,
+    #[serde(default, alias = "room")]
+    pub queue_capacity: Option<u32>,
     /// Load shedding: conditions under which an instance rejects requests on arrival. Default: none.
     #[serde(default)]
     pub shed: Vec<ShedConfig>,
@@ -177,9 +177,8 @@ pub struct ServiceSpec {
     #[serde(default)]
     pub threads: Threads,
     /// Handling of requests whose caller has cancelled or timed out. Default: `Continue`.
-    #[serde(default, alias = "on_cancel")]
-    #[describe(prefer_alias)]
-    pub abandoned: OnCancel,
+    #[serde(default, alias = "abandoned")]
+    pub on_cancel: OnCancel,
     /// Time after which an instance closes an idle connection. A call already in transit is then refused. Callers must
     /// set `connections` or `connect_timeout`. Default: never.
     #[serde(default)]
@@ -226,8 +225,8 @@ pub struct ServiceSpec {
     #[serde(default)]
     pub poison: Option<u64>,
     /// Load-dependent slowdown: work takes longer as more requests are in the instance. Default: none.
-    #[serde(default, rename = "slowdown", alias = "strain")]
-    pub strain: Option<Slowdown>,
+    #[serde(default, alias = "strain")]
+    pub slowdown: Option<Slowdown>,
     /// Scalability limit: work takes longer the more instances there are. Default: none.
     #[serde(default)]
     pub scaling: Option<Scaling>,
@@ -292,12 +291,11 @@ pub struct ServiceSpec {
     #[serde(default)]
     pub autoscale: Option<Autoscale>,
     /// Service discovery schedule, as (time, instances registered from that time on). Default: all instances.
-    #[serde(default, alias = "discovery")]
-    #[describe(prefer_alias)]
-    pub registered: Vec<(SimDuration, Vec<u32>)>,
+    #[serde(default, alias = "registered")]
+    pub discovery: Vec<(SimDuration, Vec<u32>)>,
     /// Zones of the instances, assigned round-robin. Default: the cluster's zones.
-    #[serde(default, rename = "zones", alias = "places")]
-    pub places: Vec<String>,
+    #[serde(default, alias = "places")]
+    pub zones: Vec<String>,
     /// The proxy that this service stands for in a compiled graph.
     #[serde(skip)]
     pub(crate) proxy: Option<Box<Proxy>>,
@@ -322,17 +320,14 @@ pub enum Threads {
 pub enum OnCancel {
     /// The instance completes the request.
     #[default]
-    #[serde(alias = "Continue")]
-    #[describe(prefer_alias)]
-    GoesOn,
+    #[serde(alias = "GoesOn")]
+    Continue,
     /// The instance drops the request if it is still queued.
-    #[serde(alias = "DropQueued")]
-    #[describe(prefer_alias)]
-    DropsWaiting,
+    #[serde(alias = "DropsWaiting")]
+    DropQueued,
     /// The instance cancels the request at any point, along with its downstream calls.
-    #[serde(alias = "Abort")]
-    #[describe(prefer_alias)]
-    Stops,
+    #[serde(alias = "Stops")]
+    Abort,
 }
 
 /// CPU cores with processor sharing: when more workers are busy than there are cores, each gets an equal share.
@@ -344,9 +339,8 @@ pub struct Cores {
     pub count: u32,
     /// Context switch cost: with n busy workers per core, work needs 1 + switching·(n−1) times as much CPU time.
     /// Default: 0.
-    #[serde(default, alias = "context_switch_cost")]
-    #[describe(prefer_alias)]
-    pub switching: Ratio,
+    #[serde(default, alias = "switching")]
+    pub context_switch_cost: Ratio,
     /// CPU quota in cores, such as 0.5, like `limits.cpu` in Kubernetes. An instance that uses up its quota for a 100
     /// ms period is paused until the next period, and the run records the mark `throttled`. Default: none.
     #[serde(default)]
@@ -361,9 +355,8 @@ pub struct Cores {
 #[serde(rename = "Strain")]
 pub struct Slowdown {
     /// Number of requests at which an instance is saturated, at least 1.
-    #[serde(alias = "saturation")]
-    #[describe(prefer_alias)]
-    pub full: u32,
+    #[serde(alias = "full")]
+    pub saturation: u32,
 }
 
 /// Gunther's universal scalability law: n instances do n / (1 + contention·(n−1) + coherence·n·(n−1)) times the work of
@@ -383,13 +376,11 @@ pub struct Scaling {
 #[serde(deny_unknown_fields)]
 pub struct Pauses {
     /// Time between pauses.
-    #[serde(alias = "interval")]
-    #[describe(prefer_alias)]
-    pub every: Distribution,
+    #[serde(alias = "every")]
+    pub interval: Distribution,
     /// Length of a pause.
-    #[serde(alias = "duration")]
-    #[describe(prefer_alias)]
-    pub lasts: Distribution,
+    #[serde(alias = "lasts")]
+    pub duration: Distribution,
 }
 
 /// Restart of each worker after a number of requests, with the names of gunicorn. It frees the memory that the worker
@@ -434,9 +425,8 @@ pub struct Deploy {
     /// immediately.
     pub grace: SimDuration,
     /// Time for which the instance is down.
-    #[serde(alias = "downtime")]
-    #[describe(prefer_alias)]
-    pub down: SimDuration,
+    #[serde(alias = "down")]
+    pub downtime: SimDuration,
 }
 
 /// Returns the path by which an override sets `field` of the part `name` in `section`, such as `services`.

@@ -34,9 +34,8 @@ pub enum Step {
         /// Calls to make.
         calls: Vec<Edge>,
         /// Number of calls that must succeed. Default: all.
-        #[serde(default, alias = "required")]
-        #[describe(prefer_alias)]
-        need: Option<u32>,
+        #[serde(default, alias = "need")]
+        required: Option<u32>,
     },
     /// The same call several times in parallel, as a search queries its shards.
     Spread {
@@ -46,9 +45,8 @@ pub enum Step {
         #[describe(size)]
         copies: u32,
         /// Number of copies that must succeed. Default: all.
-        #[serde(default, alias = "required")]
-        #[describe(prefer_alias)]
-        need: Option<u32>,
+        #[serde(default, alias = "need")]
+        required: Option<u32>,
     },
     /// A message to a topic. The step waits until the topic has accepted it.
     Publish(Edge),
@@ -123,9 +121,8 @@ pub enum Step {
         #[serde(default)]
         coalesce: bool,
         /// Steps that compute the value on a miss.
-        #[serde(alias = "on_miss")]
-        #[describe(prefer_alias)]
-        miss: Vec<Step>,
+        #[serde(alias = "miss")]
+        on_miss: Vec<Step>,
     },
     /// Invalidation: the instance removes the key from its caches.
     Invalidate,
@@ -230,26 +227,22 @@ pub struct Edge {
     #[serde(default, skip_serializing_if = "Shared::is_empty")]
     pub shared: Box<Shared>,
     /// Probability that the call is made. Default: 100%.
-    #[serde(default = "always", alias = "probability")]
-    #[describe(prefer_alias)]
-    pub chance: Ratio,
+    #[serde(default = "always", alias = "chance")]
+    pub probability: Ratio,
     /// Whether the caller succeeds even if this call fails. Default: false.
     #[serde(default)]
     pub optional: bool,
     /// Whether a caller that gives up on the call tells the callee to cancel it. Default: false.
-    #[serde(default, alias = "propagate_cancel")]
-    #[describe(prefer_alias)]
-    pub cancels: bool,
+    #[serde(default, alias = "cancels")]
+    pub propagate_cancel: bool,
     /// Timeout for opening a connection. If set, the caller connects before its first call to an instance, and again
     /// whenever the connection is lost. Default: connections take no time.
-    #[serde(default, alias = "connect_timeout")]
-    #[describe(prefer_alias)]
-    pub connect: Option<SimDuration>,
+    #[serde(default, alias = "connect")]
+    pub connect_timeout: Option<SimDuration>,
     /// Idle time after which the caller discards a connection and opens a new one. Requires `connect_timeout`. Default:
     /// never.
-    #[serde(default, alias = "idle_timeout")]
-    #[describe(prefer_alias)]
-    pub idle: Option<SimDuration>,
+    #[serde(default, alias = "idle")]
+    pub idle_timeout: Option<SimDuration>,
     /// Time for which the caller caches the result of service discovery, at least 1 ms. Default: no caching.
     #[serde(default)]
     pub ttl: Option<SimDuration>,
@@ -300,7 +293,7 @@ impl Step {
             Step::Try { steps, otherwise } => {
                 vec![(".steps".into(), steps), (".otherwise".into(), otherwise)]
             }
-            Step::Cached { miss, .. } => vec![(".miss".into(), miss)],
+            Step::Cached { on_miss, .. } => vec![(".miss".into(), on_miss)],
             Step::WriteBack { write, .. } => vec![(".write".into(), write)],
             Step::Flag { on, off, .. } => vec![(".on".into(), on), (".off".into(), off)],
             Step::OneOf(choices) => {

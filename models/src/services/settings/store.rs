@@ -49,8 +49,8 @@ pub struct StoreSpec {
     pub connect_work: Option<Distribution>,
     /// Zones of the nodes, assigned round-robin. The DCS of `Patroni` fails with a zone only if the list has a further
     /// entry for it. Default: the cluster's zones.
-    #[serde(default, rename = "zones", alias = "places")]
-    pub places: Vec<String>,
+    #[serde(default, alias = "places")]
+    pub zones: Vec<String>,
 }
 
 /// Passes the models that can serve as databases to the macro `$then`.
@@ -194,7 +194,7 @@ impl StoreSpec {
             processor: ProcessorConfig::default(),
             disk: DiskConfig::INSTANT,
             clock: ClockConfig::default(),
-            places: self.places.clone(),
+            places: self.zones.clone(),
         }
     }
 }

@@ -34,11 +34,11 @@ pub struct TopicSpec {
     pub nodes: Option<u32>,
     /// Zones of the topic's nodes, assigned round-robin. Default: the cluster's zones, and without a `broker` the topic
     /// survives the loss of any.
-    #[serde(default, rename = "zones", alias = "places")]
-    pub places: Vec<String>,
+    #[serde(default, alias = "places")]
+    pub zones: Vec<String>,
     /// Maximum number of messages in a subscription; beyond it, the topic rejects new ones. Default: unlimited.
-    #[serde(default, rename = "queue_capacity", alias = "room")]
-    pub room: Option<u32>,
+    #[serde(default, alias = "room")]
+    pub queue_capacity: Option<u32>,
 }
 
 /// A subscription to a topic.
@@ -54,21 +54,18 @@ pub struct Subscription {
     /// Number of messages delivered in parallel. Without a `broker`, 1 preserves their order. With one, the number in
     /// each instance; in a log, each of them is a member of the consumer group. Default: 1.
     #[describe(size)]
-    #[serde(default = "super::one", alias = "concurrency")]
-    #[describe(prefer_alias)]
-    pub at_once: u32,
+    #[serde(default = "super::one", alias = "at_once")]
+    pub concurrency: u32,
     /// Maximum number of deliveries before a message is dead-lettered. Default: unlimited.
     #[serde(default)]
     pub attempts: Option<u32>,
     /// Daily delivery window, as (from, until). At other times of day, messages wait. The first day starts with the
     /// run. Default: always.
-    #[serde(default, alias = "delivery_window")]
-    #[describe(prefer_alias)]
-    pub hours: Option<(SimDuration, SimDuration)>,
+    #[serde(default, alias = "hours")]
+    pub delivery_window: Option<(SimDuration, SimDuration)>,
     /// Short form of `backoff: Fixed(…)`. Default: 0, which stands for 1 s if `attempts` is unlimited.
-    #[serde(default, alias = "redelivery_delay")]
-    #[describe(prefer_alias)]
-    pub again_after: SimDuration,
+    #[serde(default, alias = "again_after")]
+    pub redelivery_delay: SimDuration,
     /// Time before a failed message is delivered again. Default: `redelivery_delay`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backoff: Option<Backoff>,
@@ -86,7 +83,7 @@ impl TopicSpec {
     /// Creates a topic with unbounded queues.
     #[must_use]
     pub fn new(subscriptions: Vec<Subscription>) -> TopicSpec {
-        TopicSpec { subscriptions, broker: None, nodes: None, places: Vec::new(), room: None }
+        TopicSpec { subscriptions, broker: None, nodes: None, zones: Vec::new(), queue_capacity: None }
     }
 
     /// Returns the calls of the topic's node: the `deliver` of each subscription, then each `dead_letters`.
@@ -96,7 +93,7 @@ impl TopicSpec {
 
     /// Returns whether a subscription handles the messages of each key in order.
     pub(crate) fn keeps_order(&self, subscription: &Subscription) -> bool {
-        let is_serial = subscription.at_once == 1 && subscription.has_blocking_retries();
+        let is_serial = subscription.concurrency == 1 && subscription.has_blocking_retries();
         self.broker.as_ref().map_or(is_serial, Broker::is_log)
     }
 
@@ -109,14 +106,14 @@ impl Subscription {
     /// Creates a subscription that delivers up to `at_once` messages in parallel through `deliver`, with unlimited
     /// retries.
     #[must_use]
-    pub fn new(deliver: Edge, at_once: u32) -> Subscription {
+    pub fn new(deliver: Edge, concurrency: u32) -> Subscription {
         Subscription {
             name: None,
             deliver,
-            at_once,
+            concurrency,
             attempts: None,
-            hours: None,
-            again_after: SimDuration::ZERO,
+            delivery_window: None,
+            redelivery_delay: SimDuration::ZERO,
             backoff: None,
             blocking_retries: None,
             dead_letters: None,
@@ -130,30 +127,30 @@ impl Subscription {
 
     /// Returns the rule for failed deliveries.
     pub(crate) fn redelivery(&self) -> Redelivery {
-        let is_unset = self.attempts.is_none() && self.again_after == SimDuration::ZERO;
-        let delay = if is_unset { DEFAULT_BACKOFF } else { self.again_after };
+        let is_unset = self.attempts.is_none() && self.redelivery_delay == SimDuration::ZERO;
+        let delay = if is_unset { DEFAULT_BACKOFF } else { self.redelivery_delay };
         Redelivery { attempts: self.attempts, backoff: self.backoff.unwrap_or(Backoff::Fixed(delay)) }
     }
 
     /// Returns whether a failed message keeps its slot during the backoff, in a topic without a broker.
     pub(crate) fn has_blocking_retries(&self) -> bool {
-        self.blocking_retries.unwrap_or(self.at_once == 1)
+        self.blocking_retries.unwrap_or(self.concurrency == 1)
     }
 
     fn check(&self, path: &str) -> Result<(), Refusal> {
         if self.name.as_ref().is_some_and(String::is_empty) {
             return refuse(format!("{path}.name"), "must not be empty");
         }
-        if self.at_once == 0 {
+        if self.concurrency == 0 {
             return refuse(format!("{path}.at_once"), "at least 1");
         }
-        if self.hours.is_some_and(|(from, until)| from == until || from.max(until) > DAY) {
+        if self.delivery_window.is_some_and(|(from, until)| from == until || from.max(until) > DAY) {
             return refuse(format!("{path}.hours"), "two different times within a day");
         }
         if self.attempts == Some(0) {
             return refuse(format!("{path}.attempts"), "a message is delivered at least once");
         }
-        if self.backoff.is_some() && self.again_after > SimDuration::ZERO {
+        if self.backoff.is_some() && self.redelivery_delay > SimDuration::ZERO {
             return refuse(format!("{path}.backoff"), "set either `backoff` or `redelivery_delay`, not both");
         }
         self.redelivery().check_backoff().or_else(|reason| refuse(format!("{path}.backoff"), reason))
@@ -217,7 +214,7 @@ impl Service {
                 }
                 let Some(edge) = &subscription.dead_letters else { continue };
                 self.check_edge(&format!("{path}.dead_letters"), edge, true, &ConnectionsByCallee::new())?;
-                if edge.chance != sim_core::Ratio::ONE {
+                if edge.probability != sim_core::Ratio::ONE {
                     return refuse(
                         format!("{path}.dead_letters.probability"),
                         "every dead letter is published; remove it",

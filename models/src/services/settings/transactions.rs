@@ -261,7 +261,7 @@ fn check_is_required(path: &str, edge: &Edge) -> Result<(), Refusal> {
 /// Returns whether a step succeeds only if the callee has served the request's own call.
 pub(in crate::services) fn is_required(edge: &Edge) -> bool {
     let stands_in = |layer: &Layer| matches!(layer, Layer::Fallback | Layer::Coalesce);
-    !edge.optional && edge.chance == Ratio::ONE && !edge.policies.iter().any(stands_in)
+    !edge.optional && edge.probability == Ratio::ONE && !edge.policies.iter().any(stands_in)
 }
 
 fn any_within(steps: &[Step], matches: &dyn Fn(&Step) -> bool) -> bool {

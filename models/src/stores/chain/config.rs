@@ -18,21 +18,17 @@ pub struct Chain {
     /// Time without a heartbeat after which the master removes a server from the chain. Default: 1 s.
     pub timeout: SimDuration,
     /// Safety margin for clock drift: the tail stops serving reads this long before `timeout` expires. Default: 100 ms.
-    #[serde(alias = "clock_margin")]
-    #[describe(prefer_alias)]
-    pub margin: SimDuration,
+    #[serde(alias = "margin")]
+    pub clock_margin: SimDuration,
     /// Time the tail needs to process a read. Default: 0.
-    #[serde(alias = "read_time")]
-    #[describe(prefer_alias)]
-    pub query: SimDuration,
+    #[serde(alias = "query")]
+    pub read_time: SimDuration,
     /// Time the head needs to process an update. Default: 0.
-    #[serde(alias = "write_time")]
-    #[describe(prefer_alias)]
-    pub update: SimDuration,
+    #[serde(alias = "update")]
+    pub write_time: SimDuration,
     /// Time each server after the head needs to process a forwarded update. Default: 0.
-    #[serde(alias = "forward_time")]
-    #[describe(prefer_alias)]
-    pub copy: SimDuration,
+    #[serde(alias = "copy")]
+    pub forward_time: SimDuration,
 }
 
 impl Default for Chain {
@@ -41,10 +37,10 @@ impl Default for Chain {
             length: 3,
             heartbeat: SimDuration::ms(100),
             timeout: SimDuration::secs(1),
-            margin: SimDuration::ms(100),
-            query: SimDuration::ZERO,
-            update: SimDuration::ZERO,
-            copy: SimDuration::ZERO,
+            clock_margin: SimDuration::ms(100),
+            read_time: SimDuration::ZERO,
+            write_time: SimDuration::ZERO,
+            forward_time: SimDuration::ZERO,
         }
     }
 }
@@ -70,7 +66,7 @@ impl Chain {
         if self.heartbeat < MIN_HEARTBEAT {
             return fail("heartbeat", format!("{MIN_HEARTBEAT} at least, found {}", self.heartbeat));
         }
-        let min = self.heartbeat + self.heartbeat + self.margin;
+        let min = self.heartbeat + self.heartbeat + self.clock_margin;
         if self.timeout < min {
             let reason = format!("2 * heartbeat + clock_margin = {min} at least, found {}", self.timeout);
             return fail("timeout", reason);

@@ -120,8 +120,8 @@ impl Node for Server {
         match message {
             Message::Order { order, life, sent } if life == ctx.life() && order.epoch >= local_epoch => {
                 if let Some(sent) = sent {
-                    let Chain { timeout, margin, .. } = self.shared.settings;
-                    self.lease_expiry = self.lease_expiry.max(sent + SimDuration(timeout.0 - margin.0));
+                    let Chain { timeout, clock_margin, .. } = self.shared.settings;
+                    self.lease_expiry = self.lease_expiry.max(sent + SimDuration(timeout.0 - clock_margin.0));
                 }
                 if order.epoch > local_epoch {
                     self.adopt_config(order, ctx);
@@ -249,12 +249,12 @@ impl Server {
     fn cost(&self, task: &Task) -> SimDuration {
         let settings = &self.shared.settings;
         match task {
-            Task::Query(_) => settings.query,
-            Task::Update(_) => settings.update,
+            Task::Query(_) => settings.read_time,
+            Task::Update(_) => settings.write_time,
             Task::Copy { after, updates, .. } => {
                 let count = updates.len() as u64;
                 SimDuration(
-                    settings.copy.0.saturating_mul((after + count).saturating_sub(self.log.end()).min(count)),
+                    settings.forward_time.0.saturating_mul((after + count).saturating_sub(self.log.end()).min(count)),
                 )
             }
         }

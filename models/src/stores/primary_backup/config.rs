@@ -13,16 +13,14 @@ pub struct Replication {
     pub commit: Commit,
     /// Stage that a write must reach at a replica before the replica confirms it, as PostgreSQL's `synchronous_commit`.
     /// Default: `Stored`.
-    #[serde(alias = "ack_at")]
-    #[describe(prefer_alias)]
-    pub confirm: Confirm,
+    #[serde(alias = "confirm")]
+    pub ack_at: Confirm,
     /// Databases that answer reads. Default: `Primary`.
     pub reads: Reads,
     /// Time that a replica takes to replay each write, serially. If replay is slower than the primary's write rate,
     /// replication lag keeps growing. Default: 0.
-    #[serde(alias = "replay_time")]
-    #[describe(prefer_alias)]
-    pub replay: SimDuration,
+    #[serde(alias = "replay")]
+    pub replay_time: SimDuration,
     /// Time to live of the primary's lease, as Patroni's `ttl`. Default: 30 s.
     pub ttl: SimDuration,
     /// Interval at which the primary refreshes its lease, as Patroni's `loop_wait`. Default: 10 s.
@@ -139,13 +137,11 @@ pub enum Fencing {
     /// `min-replicas-to-write` and `min-replicas-max-lag`. Writes acknowledged earlier can still be lost.
     Replicas {
         /// Minimum number of responsive replicas. Default: 1.
-        #[serde(default = "one", alias = "min")]
-        #[describe(prefer_alias)]
-        least: u32,
+        #[serde(default = "one", alias = "least")]
+        min: u32,
         /// Maximum time since a replica's last reply; at least 2 s. Default: 10 s.
-        #[serde(default = "ten_seconds", alias = "max_lag")]
-        #[describe(prefer_alias)]
-        lag: SimDuration,
+        #[serde(default = "ten_seconds", alias = "lag")]
+        max_lag: SimDuration,
     },
 }
 
@@ -161,9 +157,9 @@ impl Default for Replication {
     fn default() -> Replication {
         Replication {
             commit: Commit::Asynchronous,
-            confirm: Confirm::Stored,
+            ack_at: Confirm::Stored,
             reads: Reads::Primary,
-            replay: SimDuration::ZERO,
+            replay_time: SimDuration::ZERO,
             ttl: SimDuration::secs(30),
             loop_wait: SimDuration::secs(10),
             retry_timeout: SimDuration::secs(10),
@@ -236,13 +232,13 @@ impl Replication {
                     "Replicas requires sentinels; with the lock service use Watchdog or Loop".into(),
                 );
             }
-            Fencing::Replicas { least: min, .. } if !(1..=replicas).contains(&min) => {
+            Fencing::Replicas { min, .. } if !(1..=replicas).contains(&min) => {
                 return fail("fencing", format!("min: 1 to {replicas}, the replicas, found {min}"));
             }
             // Replicas reply only once per second, so a shorter limit could make a healthy replica count as
             // unresponsive.
-            Fencing::Replicas { lag, .. } if lag < SimDuration::secs(2) => {
-                return fail("fencing", format!("max_lag: 2s at least, found {lag}"));
+            Fencing::Replicas { max_lag, .. } if max_lag < SimDuration::secs(2) => {
+                return fail("fencing", format!("max_lag: 2s at least, found {max_lag}"));
             }
             _ => {}
         }

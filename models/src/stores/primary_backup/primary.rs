@@ -197,12 +197,12 @@ impl Database {
     /// Returns whether enough replicas have replied recently to satisfy `Fencing::Replicas`. Always true under other
     /// fencing modes.
     pub(super) fn has_replicas(&self, now: Time) -> bool {
-        let (Fencing::Replicas { least: min, lag }, Some(leading)) =
+        let (Fencing::Replicas { min, max_lag }, Some(leading)) =
             (self.shared.settings.fencing, &self.leading)
         else {
             return true;
         };
-        let responsive = leading.followers.values().filter(|follower| now.since(follower.last_heard) <= lag);
+        let responsive = leading.followers.values().filter(|follower| now.since(follower.last_heard) <= max_lag);
         responsive.count() as u32 >= min
     }
 

@@ -45,7 +45,7 @@ impl Database {
                 let (after, entries) = next.remove_entry();
                 self.append_from_primary(after, entries, ctx);
             }
-            if self.log.end() == end || self.shared.settings.confirm == Confirm::Received {
+            if self.log.end() == end || self.shared.settings.ack_at == Confirm::Received {
                 // Resend the confirmation, in case the previous one was lost.
                 self.confirmed = 0;
                 self.on_progress(ctx);
@@ -104,7 +104,7 @@ impl Database {
     /// Sends the primary a confirmation if more entries have reached the stage that `confirm` requires.
     pub(super) fn confirm(&mut self, ctx: &mut Ctx<'_>) {
         let (Some(matched), Some(primary)) = (self.matched, self.primary) else { return };
-        let index = match self.shared.settings.confirm {
+        let index = match self.shared.settings.ack_at {
             Confirm::Received => matched,
             Confirm::Stored => matched.min(self.durable),
             Confirm::Applied => matched.min(self.applied),
@@ -117,7 +117,7 @@ impl Database {
 
     /// Replays durable entries: immediately if replay takes no time, otherwise one entry per timer.
     pub(super) fn replay(&mut self, ctx: &mut Ctx<'_>) {
-        let cost = self.shared.settings.replay;
+        let cost = self.shared.settings.replay_time;
         if cost == SimDuration::ZERO {
             self.apply(self.durable);
             self.on_progress(ctx);

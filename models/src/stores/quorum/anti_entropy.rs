@@ -65,7 +65,7 @@ impl QuorumNode {
             let number = self.next_id();
             ctx.send(other, Message::Tree { number, depth: 0, nodes: vec![(0, root)] });
         }
-        ctx.arm(Timer::AntiEntropy, settings.every);
+        ctx.arm(Timer::AntiEntropy, settings.interval);
     }
 
     pub(super) fn on_tree(&mut self, from: Peer, depth: u32, nodes: &[(u64, u64)], ctx: &mut Ctx<'_>) {

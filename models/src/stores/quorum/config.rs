@@ -27,9 +27,8 @@ pub struct Quorum {
     #[serde(default)]
     pub reads: Reads,
     /// Replicas that receive each request. Default: `All`.
-    #[serde(default, alias = "fan_out")]
-    #[describe(prefer_alias)]
-    pub contact: Contact,
+    #[serde(default, alias = "contact")]
+    pub fan_out: Contact,
     /// Source of a write's causal context (the versions that the write supersedes), under `Vectors` and `Dotted`.
     /// Default: `Session`.
     #[serde(default)]
@@ -47,17 +46,15 @@ pub struct Quorum {
     /// Age at which a replica purges a tombstone, like Cassandra's `gc_grace_seconds`. The age counts from the
     /// deletion, by the replica's wall clock. Under `Numbered`, whose versions have no timestamp, it counts from the
     /// tombstone's arrival. Default: never.
-    #[serde(default, alias = "tombstone_ttl")]
-    #[describe(prefer_alias)]
-    pub purge: Option<SimDuration>,
+    #[serde(default, alias = "purge")]
+    pub tombstone_ttl: Option<SimDuration>,
     /// Durability of a version before a replica acknowledges it. Default: `Synced`.
     #[serde(default)]
     pub persistence: Persistence,
     /// Number of points (virtual nodes) of each node on the ring, from 1 to 4096, as Cassandra's `num_tokens`.
     /// Default: 64.
-    #[serde(default = "points", alias = "virtual_nodes")]
-    #[describe(prefer_alias)]
-    pub points: u32,
+    #[serde(default = "points", alias = "points")]
+    pub virtual_nodes: u32,
     /// Strategy for choosing the nodes that store a key. Default: `Ring`.
     #[serde(default)]
     pub placement: Placement,
@@ -76,13 +73,11 @@ pub struct Quorum {
     pub admin: Vec<Admin>,
     /// Whether a membership change streams the data before clients read from new nodes. False is a deliberate bug:
     /// clients read from new nodes immediately. Default: true.
-    #[serde(default = "yes", alias = "stream_before_serving")]
-    #[describe(prefer_alias)]
-    pub move_first: bool,
+    #[serde(default = "yes", alias = "move_first")]
+    pub stream_before_serving: bool,
     /// Interval at which a node resends a streamed key until the new replica acknowledges it. Default: 200 ms.
-    #[serde(default = "move_again", alias = "stream_retry_interval")]
-    #[describe(prefer_alias)]
-    pub move_again: SimDuration,
+    #[serde(default = "move_again", alias = "move_again")]
+    pub stream_retry_interval: SimDuration,
     /// Time that a coordinator waits for a quorum. Default: 1 s.
     #[serde(default = "patience")]
     pub timeout: SimDuration,
@@ -170,14 +165,12 @@ pub struct Sloppy {
     pub after: SimDuration,
     /// Interval at which a substitute node sends its hints, the writes that it stores for other replicas, to those
     /// replicas (hinted handoff).
-    #[serde(alias = "handoff_interval")]
-    #[describe(prefer_alias)]
-    pub handoff: SimDuration,
+    #[serde(alias = "handoff")]
+    pub handoff_interval: SimDuration,
     /// Whether a substitute node's acknowledgement counts towards the consistency level, as in Dynamo. In Cassandra it
     /// does not: levels other than `ANY` count replicas only. Default: true.
-    #[serde(default = "yes", alias = "hints_count_toward_quorum")]
-    #[describe(prefer_alias)]
-    pub hints_count: bool,
+    #[serde(default = "yes", alias = "hints_count")]
+    pub hints_count_toward_quorum: bool,
 }
 
 /// Failure detection by heartbeats.
@@ -186,9 +179,8 @@ pub struct Sloppy {
 pub struct Liveness {
     /// Interval at which each node with data sends heartbeats to all others. They are sent at multiples of the interval
     /// on the sender's clock.
-    #[serde(alias = "interval")]
-    #[describe(prefer_alias)]
-    pub every: SimDuration,
+    #[serde(alias = "every")]
+    pub interval: SimDuration,
     /// Failure detector that evaluates the heartbeats.
     pub detector: Detector,
 }
@@ -198,9 +190,8 @@ pub struct Liveness {
 #[serde(deny_unknown_fields)]
 pub struct AntiEntropy {
     /// Interval at which each node compares its data with another node.
-    #[serde(alias = "interval")]
-    #[describe(prefer_alias)]
-    pub every: SimDuration,
+    #[serde(alias = "every")]
+    pub interval: SimDuration,
     /// Depth of the Merkle trees, from 1 to 32; a tree has 2^depth leaves. Default: 8.
     #[serde(default = "depth")]
     pub depth: u32,
@@ -288,20 +279,20 @@ impl Quorum {
             w,
             versions: last_write_wins(),
             reads: Reads::default(),
-            contact: Contact::default(),
+            fan_out: Contact::default(),
             context: Context::default(),
             sloppy: None,
             liveness: None,
             anti_entropy: None,
-            purge: None,
+            tombstone_ttl: None,
             persistence: Persistence::default(),
-            points: points(),
+            virtual_nodes: points(),
             placement: Placement::default(),
             members: None,
             per_region: None,
             admin: Vec::new(),
-            move_first: true,
-            move_again: move_again(),
+            stream_before_serving: true,
+            stream_retry_interval: move_again(),
             timeout: patience(),
             probe: Probe::default(),
         }
@@ -336,26 +327,26 @@ impl Quorum {
         if self.placement != Placement::Ring && self.per_region.is_some() {
             return fail("placement", "only Ring places replicas by region (per_region)");
         }
-        if !(1..=4096).contains(&self.points) {
-            return fail("points", format!("1 to 4096, found {}", self.points));
+        if !(1..=4096).contains(&self.virtual_nodes) {
+            return fail("points", format!("1 to 4096, found {}", self.virtual_nodes));
         }
-        for (field, length) in [("timeout", self.timeout), ("move_again", self.move_again)] {
+        for (field, length) in [("timeout", self.timeout), ("move_again", self.stream_retry_interval)] {
             if length < MIN_INTERVAL {
                 return fail(field, format!("{MIN_INTERVAL} at least"));
             }
         }
         if let Some(sloppy) = self.sloppy
-            && (sloppy.after < MIN_INTERVAL || sloppy.handoff < MIN_INTERVAL)
+            && (sloppy.after < MIN_INTERVAL || sloppy.handoff_interval < MIN_INTERVAL)
         {
             return fail("sloppy", format!("after and handoff must be {MIN_INTERVAL} at least"));
         }
         self.check_liveness()?;
         if let Some(compare) = self.anti_entropy
-            && (compare.every < MIN_INTERVAL || !(1..=32).contains(&compare.depth))
+            && (compare.interval < MIN_INTERVAL || !(1..=32).contains(&compare.depth))
         {
             return fail("anti_entropy", format!("interval is {MIN_INTERVAL} at least, and depth 1 to 32"));
         }
-        if self.purge == Some(SimDuration::ZERO) {
+        if self.tombstone_ttl == Some(SimDuration::ZERO) {
             return fail("purge", "a length above 0");
         }
         self.check_admin(nodes, members)
@@ -381,16 +372,16 @@ impl Quorum {
 
     fn check_liveness(&self) -> Result<(), FieldError> {
         let Some(liveness) = &self.liveness else { return Ok(()) };
-        if liveness.every < MIN_INTERVAL {
+        if liveness.interval < MIN_INTERVAL {
             return fail("liveness.every", format!("{MIN_INTERVAL} at least"));
         }
         if let Detector::Timeout(silence) = liveness.detector
-            && silence <= liveness.every
+            && silence <= liveness.interval
         {
             return fail("liveness.detector.Timeout", "must be longer than the time between heartbeats");
         }
         let under = |(path, reason)| (format!("liveness.detector.{path}"), reason);
-        liveness.detector.validate(liveness.every).map_err(under)
+        liveness.detector.validate(liveness.interval).map_err(under)
     }
 
     fn check_admin(&self, nodes: u32, members: u32) -> Result<(), FieldError> {

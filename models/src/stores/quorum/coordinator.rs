@@ -178,7 +178,7 @@ impl QuorumNode {
         enough: impl Fn(&[Peer]) -> bool,
         ctx: &mut Ctx<'_>,
     ) {
-        if self.shared.quorum.contact == Contact::All {
+        if self.shared.quorum.fan_out == Contact::All {
             return;
         }
         ctx.rng().shuffle(asked.as_mut_slice());
@@ -277,7 +277,7 @@ impl QuorumNode {
     /// quorum of both replica sets.
     pub(super) fn is_quorum(&self, op: &PendingOp, level: ConsistencyLevel, nodes: &[Peer]) -> bool {
         let region = self.shared.region(self.me);
-        let stand_ins_count = self.shared.quorum.sloppy.is_some_and(|sloppy| sloppy.hints_count);
+        let stand_ins_count = self.shared.quorum.sloppy.is_some_and(|sloppy| sloppy.hints_count_toward_quorum);
         let of = |homes: &[Peer]| {
             // A node in neither replica set is a sloppy-quorum substitute.
             let stands_in = |node: &Peer| !(op.replicas.contains(node) || op.extra_replicas.contains(node));
@@ -418,7 +418,7 @@ impl QuorumNode {
     pub(super) fn on_fallback_timeout(&mut self, number: OpId, ctx: &mut Ctx<'_>) {
         let Some(sloppy) = self.shared.quorum.sloppy else { return };
         let Some(mut op) = self.operations.swap_remove(&number) else { return };
-        if op.is_read_round() && !sloppy.hints_count {
+        if op.is_read_round() && !sloppy.hints_count_toward_quorum {
             self.operations.insert(number, op);
             return;
         }
@@ -473,7 +473,7 @@ impl QuorumNode {
         let home = op.stands_in_for(down).unwrap_or(down);
         let other = match (spare, self.shared.quorum.sloppy) {
             (Some(spare), _) => Some((spare, None)),
-            (None, Some(sloppy)) if sloppy.hints_count || !op.is_read_round() => {
+            (None, Some(sloppy)) if sloppy.hints_count_toward_quorum || !op.is_read_round() => {
                 self.fallbacks(op, 1, ctx).first().map(|node| (*node, Some(home)))
             }
             _ => None,

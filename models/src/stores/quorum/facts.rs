@@ -55,7 +55,7 @@ impl QuorumNode {
         let level = |path| SizeControl::new(path, "Replicas({})", 1..=quorum.n);
         let n = SizeControl::new("model.Quorum.n", "{}", valid_n);
         QuorumSizes::new(quorum.n, count(quorum.r), count(quorum.w))
-            .sloppy(quorum.sloppy.is_some_and(|sloppy| sloppy.hints_count))
+            .sloppy(quorum.sloppy.is_some_and(|sloppy| sloppy.hints_count_toward_quorum))
             .controls(n, level("model.Quorum.r"), level("model.Quorum.w"))
     }
 

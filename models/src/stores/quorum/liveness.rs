@@ -26,7 +26,7 @@ impl QuorumNode {
             self.arm_suspicion(*node, ctx);
         }
         if holders.contains(&self.me) {
-            arm_heartbeat(liveness.every, ctx);
+            arm_heartbeat(liveness.interval, ctx);
         }
     }
 
@@ -35,11 +35,11 @@ impl QuorumNode {
     pub(super) fn send_heartbeats(&mut self, ctx: &mut Ctx<'_>) {
         let shared = self.shared.clone();
         let Some(liveness) = &shared.quorum.liveness else { return };
-        let number = heartbeat_number(liveness.every, ctx);
+        let number = heartbeat_number(liveness.interval, ctx);
         for node in (0..shared.nodes).map(Peer::node).filter(|node| *node != self.me) {
             ctx.send(node, Message::Heartbeat { number });
         }
-        arm_heartbeat(liveness.every, ctx);
+        arm_heartbeat(liveness.interval, ctx);
     }
 
     pub(super) fn on_heartbeat(&mut self, from: Peer, number: u64, ctx: &mut Ctx<'_>) {
@@ -93,7 +93,7 @@ impl QuorumNode {
         op.contacted.retain(|node| !down.contains(node));
         // Substitutes store little data, so a read uses them only if too few replicas remain.
         let has_quorum = op.is_read_round() && self.is_quorum(op, op.level(), &op.contacted);
-        if self.shared.quorum.sloppy.is_some_and(|sloppy| sloppy.hints_count || !op.is_read_round())
+        if self.shared.quorum.sloppy.is_some_and(|sloppy| sloppy.hints_count_toward_quorum || !op.is_read_round())
             && !has_quorum
         {
             let others = self.fallbacks(op, down.len(), ctx);

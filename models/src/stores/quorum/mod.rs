@@ -120,7 +120,7 @@ impl Model for Quorum {
     /// Estimates memory use: one shared ring, plus a failure detector per pair of nodes if `liveness` is set.
     fn memory(&self, cluster: &Cluster) -> u64 {
         let watches = if self.liveness.is_some() { cluster.squared(128) } else { 0 };
-        watches.saturating_add(u64::from(cluster.nodes) * u64::from(self.points) * 16)
+        watches.saturating_add(u64::from(cluster.nodes) * u64::from(self.virtual_nodes) * 16)
     }
 
     fn validate_level(&self, cluster: &Cluster, level: ConsistencyLevel) -> Result<(), String> {
@@ -146,13 +146,13 @@ impl Model for Quorum {
         ];
         knobs.extend(is_plain.then(|| Knob::new("points", [1, 4])));
         if !self.admin.is_empty() {
-            knobs.push(Knob::scaled("move_again", self.move_again, [0.25]));
+            knobs.push(Knob::scaled("move_again", self.stream_retry_interval, [0.25]));
         }
         if let Some(sloppy) = &self.sloppy {
-            knobs.push(Knob::scaled("sloppy.handoff_interval", sloppy.handoff, [0.25]));
+            knobs.push(Knob::scaled("sloppy.handoff_interval", sloppy.handoff_interval, [0.25]));
         }
         if let Some(anti_entropy) = &self.anti_entropy {
-            knobs.push(Knob::scaled("anti_entropy.interval", anti_entropy.every, [0.25]));
+            knobs.push(Knob::scaled("anti_entropy.interval", anti_entropy.interval, [0.25]));
             knobs.push(Knob::new(
                 "anti_entropy.depth",
                 [1, 3].into_iter().filter(|depth| *depth < anti_entropy.depth),

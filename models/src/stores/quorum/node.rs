@@ -210,12 +210,12 @@ impl QuorumNode {
         // A random phase staggers the timers of nodes that start together.
         let phase = ctx.rng().unit();
         if let Some(sloppy) = shared.quorum.sloppy {
-            ctx.arm(Timer::Handoff, sloppy.handoff.times(phase));
+            ctx.arm(Timer::Handoff, sloppy.handoff_interval.times(phase));
         }
         if let Some(compare) = shared.quorum.anti_entropy {
-            ctx.arm(Timer::AntiEntropy, compare.every.times(phase));
+            ctx.arm(Timer::AntiEntropy, compare.interval.times(phase));
         }
-        if let Some(age) = shared.quorum.purge {
+        if let Some(age) = shared.quorum.tombstone_ttl {
             ctx.arm(Timer::Purge, age);
         }
         self.start_watching(ctx);

@@ -55,7 +55,7 @@ impl QuorumNode {
         for node in (0..self.shared.nodes).map(Peer::node).filter(|node| *node != self.me) {
             ctx.send(node, Message::Ring { epoch: self.epoch });
         }
-        ctx.arm(Timer::Lead, self.shared.quorum.move_again);
+        ctx.arm(Timer::Lead, self.shared.quorum.stream_retry_interval);
     }
 
     /// Counts a node's epoch report towards confirming the ring after a restart.
@@ -99,7 +99,7 @@ impl QuorumNode {
         for node in self.reconfiguration.awaiting_acks.iter().flatten().filter(|node| **node != self.me) {
             ctx.send(*node, Message::Ring { epoch: self.epoch });
         }
-        ctx.arm(Timer::Lead, self.shared.quorum.move_again);
+        ctx.arm(Timer::Lead, self.shared.quorum.stream_retry_interval);
     }
 
     /// Handles `Timer::Lead`: resends unanswered epoch messages or starts the next change.
@@ -150,7 +150,7 @@ impl QuorumNode {
         if self.reconfiguration.acks_to_send.is_empty() {
             return;
         }
-        let streamed = self.streaming.is_empty() || !self.shared.quorum.move_first;
+        let streamed = self.streaming.is_empty() || !self.shared.quorum.stream_before_serving;
         let answered = self.operations.values().all(|op| op.is_done() || op.epoch >= self.epoch);
         if !(streamed && answered) {
             return;

@@ -73,7 +73,7 @@ impl QuorumNode {
         let rule = self.shared.quorum.versions;
         let since = ctx.now();
         // Reject expired tombstones, or replicas would pass them back and forth forever.
-        let purges = self.shared.quorum.purge.is_some();
+        let purges = self.shared.quorum.tombstone_ttl.is_some();
         if purges && !self.held.contains_key(&object) && self.is_expired(cell, since, ctx) {
             return false;
         }
@@ -151,7 +151,7 @@ impl QuorumNode {
     pub(super) fn on_handoff(&self, ctx: &mut Ctx<'_>) {
         self.send_hints(None, ctx);
         if let Some(sloppy) = self.shared.quorum.sloppy {
-            ctx.arm(Timer::Handoff, sloppy.handoff);
+            ctx.arm(Timer::Handoff, sloppy.handoff_interval);
         }
     }
 
@@ -167,7 +167,7 @@ impl QuorumNode {
     /// Age is the local wall clock minus the deletion's timestamp, like Cassandra's `gc_grace_seconds` and
     /// `localDeletionTime`. Numbered versions have no timestamp, so their age counts from arrival.
     fn is_expired(&self, cell: &Cell, since: Time, ctx: &Ctx<'_>) -> bool {
-        let Some(age) = self.shared.quorum.purge else { return false };
+        let Some(age) = self.shared.quorum.tombstone_ttl else { return false };
         let numbered = self.shared.quorum.versions == Versions::Numbered;
         cell.0.iter().all(|version| {
             let passed =
@@ -178,7 +178,7 @@ impl QuorumNode {
 
     /// Deletes expired tombstones.
     pub(super) fn purge(&mut self, ctx: &mut Ctx<'_>) {
-        let Some(age) = self.shared.quorum.purge else { return };
+        let Some(age) = self.shared.quorum.tombstone_ttl else { return };
         let old = |held: &StoredKey| self.is_expired(&held.cell, held.since, ctx);
         let gone: Vec<Object> =
             self.held.iter().filter(|(_, held)| old(held)).map(|(object, _)| *object).collect();
@@ -211,7 +211,7 @@ impl QuorumNode {
             ctx.send(*newcomer, Message::Write { number, object, cell, home: None, cause, epoch, of });
         }
         if !self.streaming.is_empty() {
-            ctx.arm(Timer::Move, self.shared.quorum.move_again);
+            ctx.arm(Timer::Move, self.shared.quorum.stream_retry_interval);
         }
     }
 

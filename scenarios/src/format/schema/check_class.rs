@@ -37,14 +37,14 @@ impl CheckSpec {
             | CheckSpec::MonotonicReads
             | CheckSpec::MonotonicWrites
             | CheckSpec::WritesFollowReads
-            | CheckSpec::Fresh
+            | CheckSpec::NoStaleReads
             | CheckSpec::Converges(_)
-            | CheckSpec::Updates(_) => CheckClass::Values,
+            | CheckSpec::NoLostUpdates(_) => CheckClass::Values,
             CheckSpec::Durable(_)
             | CheckSpec::Delivery { .. }
             | CheckSpec::Consumed { .. }
             | CheckSpec::Effects { .. } => CheckClass::Effects,
-            CheckSpec::Invariants | CheckSpec::Agrees(_) => CheckClass::State,
+            CheckSpec::Invariants | CheckSpec::ReplicasConverge(_) => CheckClass::State,
             CheckSpec::Commits(_) | CheckSpec::CatchesUp(_) | CheckSpec::Learns(_) => CheckClass::Progress,
             CheckSpec::Available(_)
             | CheckSpec::Live(_)
@@ -53,7 +53,7 @@ impl CheckSpec {
             | CheckSpec::Objective { .. }
             | CheckSpec::Share { .. } => CheckClass::Objective,
             CheckSpec::Metric(..) => CheckClass::Metric,
-            CheckSpec::Count(..) | CheckSpec::Steady(_) | CheckSpec::Reaches(_) | CheckSpec::Sometimes(_) => {
+            CheckSpec::Count(..) | CheckSpec::StableLeader(_) | CheckSpec::Reaches(_) | CheckSpec::Sometimes(_) => {
                 CheckClass::Marks
             }
             CheckSpec::Own(custom) => CheckClass::Custom { is_safety: custom.is_safety() },

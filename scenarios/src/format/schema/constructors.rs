@@ -24,7 +24,7 @@ impl Scenario {
     ) -> Scenario {
         let (cluster, network) = (ClusterSpec::new(nodes), NetworkSpec::new(latency));
         Scenario {
-            about: about.into(),
+            description: about.into(),
             cluster,
             network,
             ..Scenario::of(ModelSpec::new(model), RunSpec::new(duration))
@@ -34,17 +34,17 @@ impl Scenario {
     /// Creates a scenario without nodes, clients, faults and checks.
     pub(crate) fn of(model: ModelSpec, run: RunSpec) -> Scenario {
         Scenario {
-            about: String::new(),
+            description: String::new(),
             tags: Vec::new(),
             model,
             cluster: ClusterSpec::default(),
             network: NetworkSpec::new(Distribution::ZERO),
             clients: Vec::new(),
             faults: Vec::new(),
-            changes: Vec::new(),
+            interventions: Vec::new(),
             run,
             checks: Vec::new(),
-            shows: Vec::new(),
+            demonstrates: Vec::new(),
             expect: Expect::Holds,
             seed: None,
             tie_break: None,
@@ -62,7 +62,7 @@ impl ClusterSpec {
             processor: ProcessorConfig::default(),
             disk: DiskConfig::INSTANT,
             clock: ClockConfig::default(),
-            places: Vec::new(),
+            zones: Vec::new(),
             versions: Vec::new(),
             prices: None,
         }
@@ -96,7 +96,7 @@ impl NetworkSpec {
         NetworkSpec {
             link: LinkConfig::with_latency(latency),
             topology: None,
-            draws: LinkRngScope::default(),
+            rng_scope: LinkRngScope::default(),
         }
     }
 }
@@ -106,6 +106,6 @@ impl RunSpec {
     #[must_use]
     pub fn new(duration: SimDuration) -> RunSpec {
         let none = SimDuration::ZERO;
-        RunSpec { duration, settle: none, calm: none, drain: none, stop: None, limits: LimitsSpec::default() }
+        RunSpec { duration, recovery: none, quiet_period: none, drain: none, stop: None, limits: LimitsSpec::default() }
     }
 }

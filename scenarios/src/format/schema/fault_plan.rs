@@ -52,6 +52,6 @@ impl Scenario {
 
     /// Returns whether a fault is a restart with a duration, although the model boots at once.
     pub(crate) fn ignores_duration(&self, planned: &PlannedFault) -> bool {
-        planned.fault == Fault::Restart && planned.lasts.is_some() && !self.model.get().has_planned_stops()
+        planned.fault == Fault::Restart && planned.duration.is_some() && !self.model.get().has_planned_stops()
     }
 }

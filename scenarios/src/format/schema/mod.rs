@@ -42,9 +42,8 @@ pub use teaching::FILE_SHAPE;
 #[serde(deny_unknown_fields, remote = "Self")]
 pub struct Scenario {
     /// Purpose of the scenario, in one sentence. Default: none.
-    #[serde(default, alias = "description")]
-    #[describe(prefer_alias)]
-    pub about: String,
+    #[serde(default, alias = "about")]
+    pub description: String,
     /// Tags for `squall list scenarios --tag`, such as `bug`. They do not affect runs. Default: none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tags: Vec<String>,
@@ -64,9 +63,8 @@ pub struct Scenario {
     #[serde(default)]
     pub faults: Vec<PlannedFault>,
     /// Targeted changes to the run, such as dropping one message or reseeding one node. Default: none.
-    #[serde(default, skip_serializing_if = "Vec::is_empty", alias = "interventions")]
-    #[describe(prefer_alias)]
-    pub changes: Vec<Change>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty", alias = "changes")]
+    pub interventions: Vec<Change>,
     /// Settings for nodes of async Rust: strictness, the file system and the order of tasks. Default: those of each field.
     #[serde(default, skip_serializing_if = "RuntimeSpec::is_default")]
     pub runtime: RuntimeSpec,
@@ -77,9 +75,8 @@ pub struct Scenario {
     pub checks: Vec<CheckSpec>,
     /// Checks that apply only to the unmodified scenario. A run with changed settings (`--set`) skips them. Default:
     /// none.
-    #[serde(default, skip_serializing_if = "Vec::is_empty", alias = "demonstrates")]
-    #[describe(prefer_alias)]
-    pub shows: Vec<CheckSpec>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty", alias = "shows")]
+    pub demonstrates: Vec<CheckSpec>,
     /// Expected outcome of the checks. Default: `Holds`.
     #[serde(default)]
     pub expect: Expect,
@@ -110,8 +107,8 @@ pub struct ClusterSpec {
     #[serde(default)]
     pub clock: ClockConfig,
     /// Zones of the nodes, assigned round-robin. Default: all zones of the topology.
-    #[serde(default, rename = "zones", alias = "places")]
-    pub places: Vec<String>,
+    #[serde(default, alias = "places")]
+    pub zones: Vec<String>,
     /// Nodes that run with different model settings. Default: all nodes use `model`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub versions: Vec<Version>,
@@ -160,9 +157,8 @@ pub struct NetworkSpec {
     #[serde(default)]
     pub topology: Option<Topology>,
     /// Scope of the random streams that decide each message's latency and loss. Default: `PerLink`.
-    #[serde(default, alias = "rng_scope")]
-    #[describe(prefer_alias)]
-    pub draws: LinkRngScope,
+    #[serde(default, alias = "draws")]
+    pub rng_scope: LinkRngScope,
 }
 
 /// Length of a run, as consecutive phases.
@@ -173,13 +169,12 @@ pub struct RunSpec {
     /// end.
     pub duration: SimDuration,
     /// Recovery time after all faults have healed. Clients still issue operations. Default: 0.
-    #[serde(default, alias = "recovery")]
-    #[describe(prefer_alias)]
-    pub settle: SimDuration,
+    #[serde(default, alias = "settle")]
+    pub recovery: SimDuration,
     /// Length of the quiet period after recovery. Clients still issue operations, and the `Live` check evaluates those.
     /// Default: 0.
-    #[serde(default, rename = "quiet_period", alias = "calm")]
-    pub calm: SimDuration,
+    #[serde(default, alias = "calm")]
+    pub quiet_period: SimDuration,
     /// Time for pending operations to complete. Clients issue no new ones. Default: 0.
     #[serde(default)]
     pub drain: SimDuration,
@@ -233,24 +228,21 @@ pub enum CheckSpec {
     WritesFollowReads,
     /// No read misses a write that completed before the read began. This is the guarantee of regular registers, weaker
     /// than linearizability.
-    #[serde(alias = "NoStaleReads")]
-    #[describe(prefer_alias)]
-    Fresh,
+    #[serde(alias = "Fresh")]
+    NoStaleReads,
     /// Reads that begin this long after a key's last write all return the same value.
     Converges(SimDuration),
     /// All replicas of an object hold the same state, this long after the last write and the last fault. The check
     /// compares the replicas' states directly, every 10 ms.
-    #[serde(alias = "ReplicasConverge")]
-    #[describe(prefer_alias)]
-    Agrees(SimDuration),
+    #[serde(alias = "Agrees")]
+    ReplicasConverge(SimDuration),
     /// This long after a key's last write, its acknowledged writes are present: nothing is lost, and nothing deleted
     /// reappears. In a service graph, the databases have the writes of all operations that succeeded this long ago.
     Durable(SimDuration),
     /// No lost updates: this long after a key's last write, each acknowledged write is present or superseded by a
     /// causally later write. A write causally follows everything that its session read and wrote before.
-    #[serde(alias = "NoLostUpdates")]
-    #[describe(prefer_alias)]
-    Updates(SimDuration),
+    #[serde(alias = "Updates")]
+    NoLostUpdates(SimDuration),
     /// Log delivery: every acknowledged record is in the log, no record appears twice, and their order agrees with real
     /// time. Reads may be stale.
     Delivery {
@@ -291,9 +283,8 @@ pub enum CheckSpec {
         /// Time after the last operation and the last fault from which reads are checked.
         after: SimDuration,
         /// Whether an operation may take effect several times. Default: false.
-        #[serde(default, alias = "may_repeat")]
-        #[describe(prefer_alias)]
-        repeats: bool,
+        #[serde(default, alias = "repeats")]
+        may_repeat: bool,
     },
     /// Linearizability: every operation took effect at one instant between its invocation and its completion. Checked
     /// key by key.
@@ -322,9 +313,8 @@ pub enum CheckSpec {
         /// Time limit for an operation.
         within: SimDuration,
         /// Whether a degraded reply, as from a fallback, counts as a failure. Default: false.
-        #[serde(default, alias = "degraded_counts_as_failure")]
-        #[describe(prefer_alias)]
-        full: bool,
+        #[serde(default, alias = "full")]
+        degraded_counts_as_failure: bool,
         /// Period that the error budget covers, such as `30d`. It may be longer than the run. Default: the length of
         /// the run.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -337,22 +327,19 @@ pub enum CheckSpec {
         /// End of the window.
         until: SimDuration,
         /// Minimum success rate.
-        #[serde(alias = "min")]
-        #[describe(prefer_alias)]
-        least: Ratio,
+        #[serde(alias = "least")]
+        min: Ratio,
         /// Maximum success rate. Default: 100%.
-        #[serde(default = "all", alias = "max")]
-        #[describe(prefer_alias)]
-        most: Ratio,
+        #[serde(default = "all", alias = "most")]
+        max: Ratio,
     },
     /// A metric lies between two bounds: (name, minimum, maximum).
     Metric(String, f64, f64),
     /// The number of times that a mark is recorded lies between two bounds: (name, minimum, maximum).
     Count(String, u64, u64),
     /// Stable leadership: a run elects a leader or primary at most this many times.
-    #[serde(alias = "StableLeader")]
-    #[describe(prefer_alias)]
-    Steady(u32),
+    #[serde(alias = "Steady")]
+    StableLeader(u32),
     /// Every run records this mark at least once.
     Reaches(String),
     /// At least one run of an exploration records this mark. A single run without the mark is not a violation.
@@ -413,11 +400,11 @@ impl CheckSpec {
             CheckSpec::MonotonicReads => "monotonic reads".into(),
             CheckSpec::MonotonicWrites => "monotonic writes".into(),
             CheckSpec::WritesFollowReads => "writes follow reads".into(),
-            CheckSpec::Fresh => "fresh".into(),
+            CheckSpec::NoStaleReads => "fresh".into(),
             CheckSpec::Converges(_) => "converges".into(),
-            CheckSpec::Agrees(_) => "agrees".into(),
+            CheckSpec::ReplicasConverge(_) => "agrees".into(),
             CheckSpec::Durable(_) => "durable".into(),
-            CheckSpec::Updates(_) => "updates".into(),
+            CheckSpec::NoLostUpdates(_) => "updates".into(),
             CheckSpec::Delivery { .. } => "delivery".into(),
             CheckSpec::Consumed { .. } => "consumed".into(),
             CheckSpec::Effects { .. } => "effects".into(),
@@ -437,7 +424,7 @@ impl CheckSpec {
             CheckSpec::Share { from, until, .. } => format!("share {from} to {until}"),
             CheckSpec::Metric(name, ..) => format!("metric {name}"),
             CheckSpec::Count(mark, ..) => format!("count {mark}"),
-            CheckSpec::Steady(_) => "steady".into(),
+            CheckSpec::StableLeader(_) => "steady".into(),
             CheckSpec::Reaches(mark) => format!("reaches {mark}"),
             CheckSpec::Sometimes(mark) => format!("{}{mark}", CheckSpec::SOMETIMES),
             CheckSpec::Own(custom) => custom.display_name(),
@@ -458,13 +445,13 @@ impl CheckSpec {
 impl Scenario {
     /// Returns all checks to evaluate: `checks`, then `shows`.
     pub fn all_checks(&self) -> impl Iterator<Item = &CheckSpec> {
-        self.checks.iter().chain(&self.shows)
+        self.checks.iter().chain(&self.demonstrates)
     }
 
     /// Returns all checks to evaluate, each with its path in the file, such as `checks[0]`.
     pub(crate) fn checks_with_paths(&self) -> impl Iterator<Item = (String, &CheckSpec)> {
         let paths = |list: &'static str, count| (0..count).map(move |i| format!("{list}[{i}]"));
-        let paths = paths("checks", self.checks.len()).chain(paths("shows", self.shows.len()));
+        let paths = paths("checks", self.checks.len()).chain(paths("shows", self.demonstrates.len()));
         paths.zip(self.all_checks())
     }
 
@@ -503,7 +490,7 @@ impl ClusterSpec {
             processor: self.processor.clone(),
             disk: self.disk.clone(),
             clock: self.clock,
-            places: self.places.clone(),
+            places: self.zones.clone(),
         }
     }
 }
@@ -512,7 +499,7 @@ impl NetworkSpec {
     /// Converts the settings to the engine's `NetworkConfig`.
     #[must_use]
     pub fn config(&self) -> NetworkConfig {
-        NetworkConfig { link: self.link.clone(), topology: self.topology.clone(), draws: self.draws }
+        NetworkConfig { link: self.link.clone(), topology: self.topology.clone(), draws: self.rng_scope }
     }
 }
 
@@ -526,7 +513,7 @@ impl RunSpec {
     /// Returns the times at which faults heal, clients stop and the run ends.
     #[must_use]
     pub fn schedule(&self) -> Schedule {
-        let stop_at = self.duration + self.settle + self.calm;
+        let stop_at = self.duration + self.recovery + self.quiet_period;
         Schedule { heal_at: self.duration, stop_at, end_at: stop_at + self.drain }
     }
 }

@@ -39,13 +39,13 @@ fn load(scenario: &Scenario, root: &mut Node) -> Option<Node> {
     let end = scenario.run.schedule().end_at;
     let mut entries: Vec<(&str, Vec<Node>)> = Vec::new();
     for (group, node) in scenario.clients.iter().zip(root.field("clients")?.items()) {
-        let [(OperationKind::Invoke(call), _)] = group.mix.operations[..] else { return None };
+        let [(OperationKind::Invoke(call), _)] = group.workload.operations[..] else { return None };
         let name = names.get(call as usize)?.as_deref()?;
         let mut traffic = traffic(node)?;
         if group.retry.timeout == timeout_for(end) {
             traffic.take("timeout");
         }
-        for (field, is_default) in [("count", group.count == 1), ("keys", group.mix.keys == 0)] {
+        for (field, is_default) in [("count", group.count == 1), ("keys", group.workload.keys == 0)] {
             if is_default {
                 traffic.take(field);
             }

@@ -35,7 +35,7 @@ fn needs_only_last_reads(check: &CheckSpec) -> bool {
 
 /// With other operations, some metrics look into each list. With these, they only compare lists.
 fn only_adds(scenario: &Scenario) -> bool {
-    let mut operations = scenario.clients.iter().flat_map(|clients| &clients.mix.operations);
+    let mut operations = scenario.clients.iter().flat_map(|clients| &clients.workload.operations);
     operations
         .all(|(kind, _)| matches!(kind, OperationKind::Read | OperationKind::Append | OperationKind::Enqueue))
 }

@@ -357,7 +357,7 @@ fn setup<'a>(scenario: &'a Scenario, seed: u64, demands: Demands<'_>) -> Setup<'
     Setup {
         config,
         refiner: scenario.model.external().map(|external| external.refiner()),
-        changes: &scenario.changes,
+        changes: &scenario.interventions,
         limits: limits::of(scenario),
         long_lists: long_lists::of(scenario, demands.is_summary),
         pulse: demands.pulse.cloned(),

@@ -50,17 +50,17 @@ fn shortened(mut scenario: Scenario) -> Option<Scenario> {
     if scenario.cluster.nodes > 1000 {
         return None;
     }
-    (scenario.faults, scenario.changes) = (Vec::new(), Vec::new());
-    (scenario.checks, scenario.shows) = (vec![CheckSpec::Invariants], Vec::new());
+    (scenario.faults, scenario.interventions) = (Vec::new(), Vec::new());
+    (scenario.checks, scenario.demonstrates) = (vec![CheckSpec::Invariants], Vec::new());
     (scenario.expect, scenario.run.stop) = (Expect::Holds, None);
-    (scenario.run.settle, scenario.run.calm, scenario.run.drain) =
+    (scenario.run.recovery, scenario.run.quiet_period, scenario.run.drain) =
         (SimDuration::ZERO, SimDuration::ZERO, SimDuration::ZERO);
     let mut probe = scenario.clone();
     probe.run.limits.events = Some(EVENTS_MAX);
     let record = run(&valid(probe)?, 1, &RunOptions { unchecked: true }).record;
     // Keep the last quarter of the run free of faults, so that the end of a fault has effects too.
     let whole = record.ended.0.max(1000);
-    (scenario.run.duration, scenario.run.settle) = (SimDuration(whole / 4 * 3), SimDuration(whole / 4));
+    (scenario.run.duration, scenario.run.recovery) = (SimDuration(whole / 4 * 3), SimDuration(whole / 4));
     valid(scenario).map(|loaded| loaded.scenario)
 }
 

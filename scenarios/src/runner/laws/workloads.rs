@@ -30,8 +30,8 @@ fn a_model_carries_out_an_operation_or_the_run_does_not_pass() {
             for group in &mut scenario.clients {
                 // A lock can only be released after it was acquired.
                 let first = (*ask == OperationKind::Release).then_some((OperationKind::Acquire, 1.0));
-                group.mix.operations = first.into_iter().chain([(*ask, 1.0)]).collect();
-                group.mix.keys = group.mix.keys.max(u64::from(others[..2].contains(ask)));
+                group.workload.operations = first.into_iter().chain([(*ask, 1.0)]).collect();
+                group.workload.keys = group.workload.keys.max(u64::from(others[..2].contains(ask)));
             }
             // A fixed target node may not serve other operations, so prefer routing that follows redirects.
             let mut following = scenario.clone();

@@ -50,8 +50,8 @@ impl Groups {
             }
         }
         self.scripted_key = self.scripted_key.or_else(|| script(&group)?.iter().find_map(|step| step.key));
-        self.has_keys |= group.mix.keys > 0;
-        if group.mix.values != Values::Apart {
+        self.has_keys |= group.workload.keys > 0;
+        if group.workload.values != Values::UniqueNegative {
             self.written.clients += i64::from(group.count);
         }
         if kinds.into_iter().any(has_value) {
@@ -105,7 +105,7 @@ impl Groups {
 impl WrittenValues {
     fn add_group(&mut self, group: &ClientConfig) {
         let Some(steps) = script(group) else {
-            return self.add_drawn(group.mix.values, None);
+            return self.add_drawn(group.workload.values, None);
         };
         let mut counts = vec![0_u64; group.count as usize];
         for step in steps {
@@ -114,13 +114,13 @@ impl WrittenValues {
                 return;
             };
             *count += 1;
-            if !step.ask.is_none_or(has_value) {
+            if !step.operation.is_none_or(has_value) {
                 continue;
             }
-            let operations = (*count).max(step.draws.unwrap_or(0).saturating_add(1));
+            let operations = (*count).max(step.rng_index.unwrap_or(0).saturating_add(1));
             match step.value {
                 Some(value) => self.value_max = self.value_max.max(value),
-                None => self.add_drawn(group.mix.values, Some(operations)),
+                None => self.add_drawn(group.workload.values, Some(operations)),
             }
         }
     }
@@ -129,7 +129,7 @@ impl WrittenValues {
     fn add_drawn(&mut self, values: Values, operations: Option<u64>) {
         match (values, operations) {
             (Values::Below(n), _) => self.value_max = self.value_max.max(i64::from(n) - 1),
-            (Values::Apart, _) => {}
+            (Values::UniqueNegative, _) => {}
             (Values::Unique, Some(operations)) => self.operations_max = self.operations_max.max(operations),
             (Values::Unique, None) => self.is_unbounded = true,
         }

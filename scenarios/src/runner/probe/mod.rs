@@ -117,7 +117,7 @@ impl<'a> Requests<'a> {
         // Groups can differ in their zone and consistency levels, so copy the group that is most like the request.
         let group = self.groups.issuing(kind, node).unwrap_or(first);
         let step = Scripted {
-            ask: Some(kind),
+            operation: Some(kind),
             key: self.served_key(group, node).filter(|_| access == Access::Read).or(self.groups.first_key()),
             value: self.groups.unused_value().filter(|_| has_value(kind)),
             ..Scripted::new(at.parse()?)
@@ -176,7 +176,7 @@ impl<'a> Requests<'a> {
 }
 
 fn follows_redirects(group: &ClientConfig) -> bool {
-    matches!(group.routing, Routing::Sticky | Routing::Near | Routing::StickyFrom(_))
+    matches!(group.routing, Routing::Sticky | Routing::StickyLocal | Routing::StickyFrom(_))
 }
 
 /// Returns a single client like those of `group`, which sends `step` to the node with index `node`.
@@ -185,7 +185,7 @@ fn probe(group: &ClientConfig, step: Scripted, node: u32) -> ClientConfig {
     (client.count, client.start, client.stop) = (1, SimDuration::ZERO, None);
     client.load = Load::Script(vec![step]);
     client.routing = if follows_redirects(group) { Routing::StickyFrom(node) } else { Routing::Node(node) };
-    client.mix.values = Values::Apart;
+    client.workload.values = Values::UniqueNegative;
     client
 }
 

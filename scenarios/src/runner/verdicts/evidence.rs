@@ -49,9 +49,9 @@ fn needs(scenario: &Scenario, check: &CheckSpec) -> Evidence {
         | CheckSpec::MonotonicReads
         | CheckSpec::MonotonicWrites
         | CheckSpec::WritesFollowReads
-        | CheckSpec::Fresh
+        | CheckSpec::NoStaleReads
         | CheckSpec::Converges(_)
-        | CheckSpec::Updates(_)
+        | CheckSpec::NoLostUpdates(_)
         | CheckSpec::Delivery { .. } => Evidence::Observations,
         CheckSpec::ReadYourWrites | CheckSpec::Durable(_) => Evidence::ObservationsOrState,
         CheckSpec::Available(share)
@@ -63,13 +63,13 @@ fn needs(scenario: &Scenario, check: &CheckSpec) -> Evidence {
             let phases = phases(scenario);
             Evidence::Sample { period: phases.calm_from..phases.stop_at, needed: LIVE_MIN }
         }
-        CheckSpec::Share { from, until, least, .. } => Evidence::Sample {
+        CheckSpec::Share { from, until, min, .. } => Evidence::Sample {
             period: Time::ZERO + *from..Time::ZERO + *until,
-            needed: sample_size(least.get()),
+            needed: sample_size(min.get()),
         },
-        CheckSpec::Invariants | CheckSpec::Steady(_) => Evidence::Progress,
+        CheckSpec::Invariants | CheckSpec::StableLeader(_) => Evidence::Progress,
         CheckSpec::Recovers(_) => Evidence::Fault,
-        CheckSpec::Agrees(_)
+        CheckSpec::ReplicasConverge(_)
         | CheckSpec::Consumed { .. }
         | CheckSpec::Effects { .. }
         | CheckSpec::Commits(_)

@@ -54,7 +54,7 @@ pub fn phases(scenario: &Scenario) -> Phases {
     let schedule = run.schedule();
     Phases {
         heal_at: Time::ZERO + schedule.heal_at,
-        calm_from: Time::ZERO + (run.duration + run.settle),
+        calm_from: Time::ZERO + (run.duration + run.recovery),
         stop_at: Time::ZERO + schedule.stop_at,
     }
 }
@@ -138,17 +138,17 @@ fn run_check(
         CheckSpec::MonotonicReads => session(Guarantee::MonotonicReads),
         CheckSpec::MonotonicWrites => session(Guarantee::MonotonicWrites),
         CheckSpec::WritesFollowReads => session(Guarantee::WritesFollowReads),
-        CheckSpec::Fresh => fresh(named),
+        CheckSpec::NoStaleReads => fresh(named),
         CheckSpec::Converges(after) => {
             verdict::with_detail(convergence::check(named, *after), "reads agree once writes have settled")
         }
-        CheckSpec::Agrees(within) => {
+        CheckSpec::ReplicasConverge(within) => {
             verdict::with_detail(agreement::check(record, *within), "all replicas converged")
         }
         CheckSpec::Durable(after) => {
             verdict::with_detail(durability::check_run(record, *after), "no lost or resurrected writes")
         }
-        CheckSpec::Updates(after) => {
+        CheckSpec::NoLostUpdates(after) => {
             verdict::with_detail(lost_update::check(named, *after, &Value::Nil), "no lost updates")
         }
         CheckSpec::Delivery { after, pipelined, retention, retention_records, compacted } => {
@@ -157,7 +157,7 @@ fn run_check(
             delivered(record, *after, *pipelined, keeps.chain(compacted.then_some(Retention::Latest)))
         }
         CheckSpec::Consumed { after, may_repeat, may_lose } => effect(record, *after, *may_repeat, *may_lose),
-        CheckSpec::Effects { after, repeats } => atomic_effects(record, *after, *repeats),
+        CheckSpec::Effects { after, may_repeat: repeats } => atomic_effects(record, *after, *repeats),
         CheckSpec::Linearizable => linearizable(clients, record),
         CheckSpec::Sequential => order::check_sequential(clients, history, search_options(record)),
         CheckSpec::Causal => order::check_causal(clients, history, &search_options(record)),
@@ -170,11 +170,11 @@ fn run_check(
         CheckSpec::CatchesUp(within) => liveness::catches_up(record, *within),
         CheckSpec::Learns(within) => liveness::learns(record, *within),
         CheckSpec::Latency { share, below } => properties::latency(record, share.get(), *below),
-        CheckSpec::Objective { share, within, full, period } => {
-            let goal = Goal { share: share.get(), within: *within, full: *full };
+        CheckSpec::Objective { share, within, degraded_counts_as_failure, period } => {
+            let goal = Goal { share: share.get(), within: *within, full: *degraded_counts_as_failure };
             bounds::objective_over(record, &goal, *period)
         }
-        CheckSpec::Share { from, until, least: min, most: max } => {
+        CheckSpec::Share { from, until, min, max } => {
             bounds::share(record, *from, *until, (min.get(), max.get()))
         }
         CheckSpec::Metric(name, min, max) => {
@@ -182,7 +182,7 @@ fn run_check(
             if metrics.contains_key(name) { judged } else { with_nearest(judged, name, metrics) }
         }
         CheckSpec::Count(mark, min, max) => bounds::count(record, mark, (*min, *max)),
-        CheckSpec::Steady(max) => properties::steady(record, *max),
+        CheckSpec::StableLeader(max) => properties::steady(record, *max),
         CheckSpec::Reaches(mark) => properties::reaches(record, mark),
         CheckSpec::Sometimes(mark) => properties::sometimes(record, mark),
         CheckSpec::Own(custom) => custom.judge(&Finished::new(record, metrics, *phases)),
@@ -215,7 +215,7 @@ fn audit(scenario: &Scenario, check: &CheckSpec, trail: &Trail<'_>) -> Option<De
             "nothing to check: this model records no facts in a cluster with `versions`; remove `cluster.versions`",
         ),
         CheckSpec::Durable(after) => trail.check_durable(after),
-        CheckSpec::Effects { after, repeats } => trail.check_effects(after, repeats),
+        CheckSpec::Effects { after, may_repeat: repeats } => trail.check_effects(after, repeats),
         CheckSpec::Consumed { after, may_repeat, may_lose } => {
             trail.check_consumed(&DeliveryGuarantee { after, may_repeat, may_lose })
         }

@@ -124,7 +124,7 @@ impl Clients {
                 });
             }
             let stop = config.stop.unwrap_or(stop_at).min(stop_at);
-            let generator = Generator::new(config.mix.clone());
+            let generator = Generator::new(config.workload.clone());
             let start = Time::ZERO + config.start;
             let timeouts = TimeoutList::default();
             let script = match &config.load {
@@ -238,7 +238,7 @@ impl Clients {
         history: &[Entry],
     ) -> (u64, Operation, Option<ConsistencyLevel>) {
         let step = self.scripted(client).cloned();
-        let number = step.as_ref().and_then(|step| step.draws).unwrap_or(self.list[client].issued);
+        let number = step.as_ref().and_then(|step| step.rng_index).unwrap_or(self.list[client].issued);
         let mut rng = self.workload_rng(client, 2 * number + 1);
         let unique = self.group(client).unique.value(client, number);
         let Client { last_seen: seen, last_seen_keyless: seen_single, group, .. } = &self.list[client];
@@ -253,7 +253,7 @@ impl Clients {
                 .unwrap_or_default()
         };
         let group = self.group(client);
-        let stated = step.as_ref().and_then(|step| step.ask).or(skewed.map(|(ask, _)| ask));
+        let stated = step.as_ref().and_then(|step| step.operation).or(skewed.map(|(ask, _)| ask));
         let mut operation = group.generator.operation(&mut rng, unique, stated, lookup);
         if let Some((_, key)) = skewed
             && operation.key.is_some()
@@ -263,7 +263,7 @@ impl Clients {
         if step.is_some() || self.refiner.is_some() {
             operation = self.adjust(operation, (client, number), step, history);
         }
-        let level = self.config(client).levels.draw(&operation.call, &mut rng);
+        let level = self.config(client).consistency.draw(&operation.call, &mut rng);
         self.list[client].issued += 1;
         (number, operation, level)
     }

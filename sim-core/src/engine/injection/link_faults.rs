@@ -20,7 +20,7 @@ impl Core {
     ) -> (String, Vec<Vec<Peer>>) {
         let mut users: Vec<Peer> = (0..self.node_traits.users.count).map(Peer::node).collect();
         let change = match fault {
-            Fault::Partition { shape, clients, share, only } => {
+            Fault::Partition { shape, clients, share, message_kind } => {
                 let mut nodes: Vec<Peer> = self.exposed_nodes().map(Peer::node).collect();
                 nodes.retain(|node| !self.sidecars.contains(*node) || targets.contains(node));
                 if !clients && matches!(self.plan.lines[line].spec.target, Target::Zone(_)) {
@@ -36,7 +36,7 @@ impl Core {
                 let plan = shape.resolve(targets, (&users, &nodes), &self.plan.names, *clients, rng);
                 let named = [targets, &plan.groups.concat()].concat();
                 for (from, to) in plan.cuts {
-                    let kind = only.clone();
+                    let kind = message_kind.clone();
                     self.network.cuts.add(PartitionRule {
                         id,
                         from: self.with_sidecars(from, &named),

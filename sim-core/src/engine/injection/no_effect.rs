@@ -175,7 +175,7 @@ impl Injector<'_> {
                 "no node booted from damaged data"
             }
             Fault::HotKey(_) => "it changed no operation",
-            Fault::Unusual(_) => "these nodes reached no place that allows the unusual",
+            Fault::Buggify(_) => "these nodes reached no place that allows the unusual",
             Fault::Lie { .. } => "it changed no message",
         })
     }
@@ -188,7 +188,7 @@ fn uses_during(fault: &Fault) -> &'static [Activity] {
         Fault::Slow { factor, .. } if *factor > 1.0 => &[Activity::OwnWork],
         Fault::ClockForward(_) | Fault::ClockBack(_) => &[Activity::WallClock],
         Fault::ClockDrift { .. } => &[Activity::WallClock, Activity::Timer],
-        Fault::Unusual(_) => &[Activity::Unusual],
+        Fault::Buggify(_) => &[Activity::Unusual],
         // These report their effects where they happen. A wildcard would call every new fault ineffective.
         Fault::Crash(_) | Fault::Restart | Fault::Slow { .. } | Fault::Errors(_) | Fault::HotKey(_) => &[],
         Fault::Partition { .. }

@@ -49,7 +49,7 @@ impl dyn AnyWorld + '_ {
                 let rng = injector.core.streams.block(Purpose::Fault, rng_key, ERRORS_BLOCK | raw);
                 injector.hardware(node).chances.errors.push(ErrorReplies::new(id, share.get(), rng));
             }
-            Fault::Crash(how) => self.apply_crash(node, *how)?,
+            Fault::Crash(kind) => self.apply_crash(node, *kind)?,
             Fault::Pause => {
                 injector.hardware(node).processor.paused += 1;
                 if injector.hardware(node).processor.paused == 1 {
@@ -73,19 +73,19 @@ impl dyn AnyWorld + '_ {
             Fault::SyncLies(share) => injector.disk(node).lying.push((id, share.get())),
             // Ignore a probability of 0. Registering it would make each `Context::unusual` call consume a random draw,
             // which changes the run.
-            Fault::Unusual(share) if share.get() > 0.0 => {
+            Fault::Buggify(share) if share.get() > 0.0 => {
                 injector.hardware(node).chances.buggify.push((id, share.get()))
             }
-            Fault::Lie { how, share } => {
+            Fault::Lie { kind, share } => {
                 let rng = injector.core.streams.block(Purpose::Fault, rng_key, BYZANTINE_BLOCK | raw);
-                self.add_liar(Liar { id, node, how: *how, share: share.get(), rng });
+                self.add_liar(Liar { id, node, how: *kind, share: share.get(), rng });
             }
             Fault::Stale(_) | Fault::BitFlips(_) | Fault::Truncate(_) | Fault::Misdirect(_) => {
                 injector.corrupt_disk((id, rng_key), fault, node)
             }
             // These act elsewhere. The list is explicit, so that the compiler asks for the effect of a new fault.
             Fault::Restart
-            | Fault::Unusual(_)
+            | Fault::Buggify(_)
             | Fault::HotKey(_)
             | Fault::Partition { .. }
             | Fault::Loss(_)
@@ -163,7 +163,7 @@ impl dyn AnyWorld + '_ {
                 self.call_on_delegated_fault(node);
             }
             Fault::Stale(share) => injector.damage_disk(id, node, |disk| disk.restore_stale(id, share.get())),
-            Fault::Unusual(_) => injector.hardware(node).chances.buggify.retain(|(of, _)| *of != id),
+            Fault::Buggify(_) => injector.hardware(node).chances.buggify.retain(|(of, _)| *of != id),
             Fault::Lie { .. } => self.remove_liars(id),
             Fault::SyncLies(_) => injector.disk(node).lying.retain(|(of, _)| *of != id),
             // These leave nothing to undo at a node.

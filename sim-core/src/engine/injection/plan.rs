@@ -92,14 +92,14 @@ impl TriggerEvent<'_> {
         match (self, awaited) {
             (TriggerEvent::Becomes(role), Awaited::Becomes(wanted)) => role == wanted,
             (TriggerEvent::Mark(name), Awaited::Mark(wanted)) => name == wanted,
-            (TriggerEvent::Asks(client), Awaited::Asks(wanted)) => client.to_string() == *wanted,
+            (TriggerEvent::Asks(client), Awaited::Invokes(wanted)) => client.to_string() == *wanted,
             (TriggerEvent::Sends(kind), Awaited::Sends(wanted))
             | (TriggerEvent::Receives(kind), Awaited::Receives(wanted)) => kind == wanted,
             (TriggerEvent::Logs(line), Awaited::Logs(pattern)) => crate::faults::log_matches(line, pattern),
             (TriggerEvent::Boots, Awaited::Boots)
             | (TriggerEvent::Syncs, Awaited::Syncs)
             | (TriggerEvent::Crashes, Awaited::Crashes)
-            | (TriggerEvent::Answers, Awaited::Answers) => true,
+            | (TriggerEvent::Answers, Awaited::Replies) => true,
             _ => false,
         }
     }
@@ -149,7 +149,7 @@ impl Plan {
             let is_frequent = |event| {
                 matches!(
                     event,
-                    &Awaited::Sends(_) | &Awaited::Receives(_) | &Awaited::Answers | &Awaited::Syncs
+                    &Awaited::Sends(_) | &Awaited::Receives(_) | &Awaited::Replies | &Awaited::Syncs
                 )
             };
             self.watches_messages |= line.enabled && awaited.clone().any(is_frequent);

@@ -36,7 +36,7 @@ impl Core {
             Fault::Crash(how) if *how != Crash::KeepAll => return active.targets.clone(),
             Fault::Pause => return active.targets.clone(),
             Fault::Loss(share) if share.get() >= 1.0 => return active.targets.clone(),
-            Fault::Partition { shape, share, only: None, .. } if share.get() >= 1.0 => shape,
+            Fault::Partition { shape, share, message_kind: None, .. } if share.get() >= 1.0 => shape,
             _ => return Vec::new(),
         };
         match shape {

@@ -66,7 +66,7 @@ impl Processor {
         let distribution = match task {
             Task::Input(NodeInput::Message { .. }) => &config.message,
             Task::Input(NodeInput::Request(_)) => &config.request,
-            Task::Input(NodeInput::Synced(..)) => &config.synced,
+            Task::Input(NodeInput::Synced(..)) => &config.sync_completion,
             Task::Input(NodeInput::Timer(_)) | Task::Timer(_) => &config.timer,
             Task::Input(
                 NodeInput::Boot

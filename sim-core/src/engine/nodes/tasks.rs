@@ -34,7 +34,7 @@ impl<N: EngineNode> World<N> {
         };
         let config = &self.core.groups[usize::from(self.core.cold_slots[node.index()].group)].processor;
         let processor = &hardware.processor;
-        if config.timers_apart && processor.paused == 0 && matches!(task, Task::Timer(_)) {
+        if config.dedicated_timer_thread && processor.paused == 0 && matches!(task, Task::Timer(_)) {
             return self.run_task(node, queued, observer);
         }
         if processor.paused == 0 && processor.busy < config.workers && inbox.queued.is_empty() {

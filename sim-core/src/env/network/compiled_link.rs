@@ -98,7 +98,7 @@ impl LatencySampler {
 
 impl FastPath {
     pub(super) fn of(config: &NetworkConfig, compiled: CompiledLink) -> Option<FastPath> {
-        if config.topology.is_some() || !config.link.kinds.is_empty() {
+        if config.topology.is_some() || !config.link.latency_by_kind.is_empty() {
             return None;
         }
         let loss = match compiled {

@@ -15,9 +15,8 @@ pub struct LinkConfig {
     pub latency: Distribution,
     /// Latencies that override `latency` for particular kinds of message: (kind, latency). The model defines the kinds,
     /// such as `write` or `append`. Client messages are `request` and `reply`.
-    #[serde(default, skip_serializing_if = "Vec::is_empty", alias = "latency_by_kind")]
-    #[describe(prefer_alias)]
-    pub kinds: Vec<(String, Distribution)>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty", alias = "kinds")]
+    pub latency_by_kind: Vec<(String, Distribution)>,
     /// Share of messages lost, each independently. Default: 0.
     #[serde(default)]
     pub loss: Ratio,
@@ -73,7 +72,7 @@ impl LinkConfig {
     pub fn with_latency(latency: Distribution) -> LinkConfig {
         LinkConfig {
             latency,
-            kinds: Vec::new(),
+            latency_by_kind: Vec::new(),
             loss: Ratio::ZERO,
             burst: None,
             duplicate: Ratio::ZERO,
@@ -91,10 +90,10 @@ impl LinkConfig {
     #[inline(always)]
     #[must_use]
     pub fn latency_of(&self, kind: &str) -> &Distribution {
-        if self.kinds.is_empty() {
+        if self.latency_by_kind.is_empty() {
             return &self.latency;
         }
-        self.kinds.iter().find(|(name, _)| name == kind).map_or(&self.latency, |(_, latency)| latency)
+        self.latency_by_kind.iter().find(|(name, _)| name == kind).map_or(&self.latency, |(_, latency)| latency)
     }
 
     /// Returns true if the link needs state between messages: for burst loss, bandwidth or ordering.
@@ -117,9 +116,9 @@ impl LinkConfig {
     /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), String> {
         self.latency.validate().map_err(|reason| format!("latency: {reason}"))?;
-        for (i, (kind, latency)) in self.kinds.iter().enumerate() {
+        for (i, (kind, latency)) in self.latency_by_kind.iter().enumerate() {
             latency.validate().map_err(|reason| format!("latency_by_kind: {kind}: {reason}"))?;
-            if self.kinds[..i].iter().any(|(other, _)| other == kind) {
+            if self.latency_by_kind[..i].iter().any(|(other, _)| other == kind) {
                 return Err(format!("latency_by_kind: {kind} is given twice"));
             }
         }

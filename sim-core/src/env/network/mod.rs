@@ -184,7 +184,7 @@ impl Network {
             .iter()
             .flat_map(Topology::links)
             .chain([&config.link])
-            .any(|link| !link.kinds.is_empty());
+            .any(|link| !link.latency_by_kind.is_empty());
         Network {
             has_latencies_by_kind,
             has_transit: false,
@@ -275,7 +275,7 @@ impl Network {
         let default = self.reliable_latency.as_ref().expect("the links are reliable");
         count_sent(&mut self.counts, bytes);
         let (link, mut rng) = (&self.config.link, streams.link(from, to, self.counters.next(from, to)));
-        let latency = match link.kinds.iter().find(|(name, _)| name == kind) {
+        let latency = match link.latency_by_kind.iter().find(|(name, _)| name == kind) {
             Some((_, own)) => own.sample(&mut rng),
             None => default.sample(&link.latency, &mut rng),
         };

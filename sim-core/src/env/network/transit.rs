@@ -162,7 +162,7 @@ impl Network {
                 self.counts.blocked += 1;
                 MessageDelivery::Drop(DropReason::Blocked)
             } else {
-                let kinds = &self.placement.link(&self.config, from, to).config.kinds;
+                let kinds = &self.placement.link(&self.config, from, to).config.latency_by_kind;
                 let stated = kinds.iter().find(|(name, _)| name == kind);
                 let rng = &mut streams.link(from, to, block);
                 MessageDelivery::Deliver(stated.map_or(SimDuration::ZERO, |(_, latency)| latency.sample(rng)))

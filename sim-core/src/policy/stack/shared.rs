@@ -133,10 +133,10 @@ impl Shared<SharedBulkhead> {
     #[cold]
     pub(super) fn enter(&self, stack: u16, token: Token) -> Result<bool, Outcome> {
         let mut bulkhead = self.lock();
-        if bulkhead.active < bulkhead.config.places {
+        if bulkhead.active < bulkhead.config.concurrency {
             bulkhead.active += 1;
             Ok(true)
-        } else if bulkhead.waiting.len() < bulkhead.config.waiting as usize {
+        } else if bulkhead.waiting.len() < bulkhead.config.max_queued as usize {
             bulkhead.waiting.push_back((stack, token));
             Ok(false)
         } else {

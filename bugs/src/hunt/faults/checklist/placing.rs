@@ -157,7 +157,7 @@ impl Placer<'_> {
         match action {
             GroupAction::One(fault) | GroupAction::All(fault) => vec![once(fault.clone())],
             GroupAction::Slow => {
-                vec![PlannedFault { lasts: None, ..once(Fault::Delay(Distribution::Fixed(length))) }]
+                vec![PlannedFault { duration: None, ..once(Fault::Delay(Distribution::Fixed(length))) }]
             }
             GroupAction::CrashAtSync => vec![once(POWER_LOSS)],
             GroupAction::CrashTwice => {
@@ -192,10 +192,10 @@ impl Placer<'_> {
                 let target = if matches!(line.target, Target::OneOf(_)) { &target } else { &line.target };
                 let mut own = PlannedFault {
                     target: target.clone(),
-                    keep_up: line.keep_up,
+                    min_running: line.min_running,
                     ..once(line.fault.clone())
                 };
-                own.lasts = own.lasts.filter(|_| !line.fault.is_momentary());
+                own.duration = own.duration.filter(|_| !line.fault.is_momentary());
                 // Only a new start shows what a failed sync or damage has done.
                 let is_latent = own.fault.destroys_data() || matches!(own.fault, Fault::SyncFails(_));
                 let crash = PlannedFault {

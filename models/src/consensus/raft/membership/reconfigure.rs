@@ -126,7 +126,7 @@ impl RaftNode {
         if next.voters == now.voters {
             return self.propose_membership(next, ctx);
         }
-        if self.shared.raft.scheme == MembershipChange::Joint {
+        if self.shared.raft.membership_change == MembershipChange::Joint {
             next.outgoing.clone_from(&now.voters);
             return self.propose_membership(next, ctx);
         }

@@ -19,9 +19,8 @@ pub struct Plumtree {
     /// Number of nodes that broadcast, counted from node 0.
     pub origins: u32,
     /// Interval between the broadcasts of a node.
-    #[serde(alias = "interval")]
-    #[describe(prefer_alias)]
-    pub every: SimDuration,
+    #[serde(alias = "every")]
+    pub interval: SimDuration,
     /// Time at which broadcasts start. Each node's first broadcast follows after a random delay of up to one broadcast
     /// interval.
     pub from: SimDuration,
@@ -38,7 +37,7 @@ impl Plumtree {
         Plumtree {
             tree,
             origins: 0,
-            every: SimDuration::secs(1),
+            interval: SimDuration::secs(1),
             from: SimDuration::ZERO,
             until: None,
             payload: Bytes(0),
@@ -56,7 +55,7 @@ impl Plumtree {
             return fail("", "a broadcast needs at least 2 nodes");
         }
         self.tree.check().map_err(|(path, reason)| (format!("tree.{path}"), reason))?;
-        if self.every == SimDuration::ZERO {
+        if self.interval == SimDuration::ZERO {
             return fail("every", "more than 0");
         }
         if self.origins > nodes {
@@ -86,13 +85,11 @@ pub struct Tree {
     /// (passive random walk length, PRWL). At most `walk_active`.
     pub walk_passive: u8,
     /// Interval between shuffles, in which two nodes exchange samples of their peers to refresh their passive views.
-    #[serde(alias = "shuffle_interval")]
-    #[describe(prefer_alias)]
-    pub shuffle: SimDuration,
+    #[serde(alias = "shuffle")]
+    pub shuffle_interval: SimDuration,
     /// Number of peers that a node sends in a shuffle: (from its active view, from its passive view).
-    #[serde(alias = "shuffle_size")]
-    #[describe(prefer_alias)]
-    pub shuffled: (u32, u32),
+    #[serde(alias = "shuffled")]
+    pub shuffle_size: (u32, u32),
     /// Delay between the joins of consecutive nodes, which join in index order.
     pub join_gap: SimDuration,
     /// Interval between keep-alives to neighbours.
@@ -100,13 +97,11 @@ pub struct Tree {
     /// Failure detector that evaluates the keep-alives. A node drops a neighbour that it suspects.
     pub detector: Detector,
     /// Time to wait for an announced payload before a node fetches it.
-    #[serde(alias = "graft_timeout")]
-    #[describe(prefer_alias)]
-    pub missing: SimDuration,
+    #[serde(alias = "missing")]
+    pub graft_timeout: SimDuration,
     /// Time to wait for a requested payload before a node tries the next announcer.
-    #[serde(alias = "graft_retry_timeout")]
-    #[describe(prefer_alias)]
-    pub refetch: SimDuration,
+    #[serde(alias = "refetch")]
+    pub graft_retry_timeout: SimDuration,
     /// Whether a node stops receiving payloads over links that deliver duplicates, which prunes the links to a tree. If
     /// false, every node forwards each payload to all its neighbours. Default: true.
     #[serde(default = "yes")]
@@ -142,10 +137,10 @@ impl Tree {
             return fail("walk_passive", "at most walk_active");
         }
         for (path, span) in [
-            ("shuffle", self.shuffle),
+            ("shuffle", self.shuffle_interval),
             ("keepalive", self.keepalive),
-            ("missing", self.missing),
-            ("refetch", self.refetch),
+            ("missing", self.graft_timeout),
+            ("refetch", self.graft_retry_timeout),
         ] {
             if span == SimDuration::ZERO {
                 return fail(path, "more than 0");

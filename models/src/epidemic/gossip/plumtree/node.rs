@@ -98,8 +98,8 @@ impl PlumtreeNode {
         let at = Time::ZERO + SimDuration(settings.tree.join_gap.0.saturating_mul(u64::from(me)));
         ctx.arm(Timer::Join, at.since(ctx.now()));
         ctx.arm(Timer::Keepalive, settings.tree.keepalive.times(phase));
-        ctx.arm(Timer::Shuffle, settings.tree.shuffle.times(phase));
-        let first = (Time::ZERO + settings.from).since(ctx.now()) + settings.every.times(phase);
+        ctx.arm(Timer::Shuffle, settings.tree.shuffle_interval.times(phase));
+        let first = (Time::ZERO + settings.from).since(ctx.now()) + settings.interval.times(phase);
         if me < settings.origins && settings.broadcasts_at(ctx.now() + first) {
             ctx.arm(Timer::Broadcast, first);
         }
@@ -185,20 +185,20 @@ impl PlumtreeNode {
             Timer::Shuffle => {
                 let me = ctx.me().raw();
                 let settings = &self.shared.settings;
-                let mut peers = self.views.sample(settings.tree.shuffled, ctx.rng());
+                let mut peers = self.views.sample(settings.tree.shuffle_size, ctx.rng());
                 peers.push(me);
                 if let Some(to) = self.views.any_active([me, me], ctx.rng()) {
                     self.last_walk_id += 1;
                     let steps = settings.tree.walk_active;
                     ctx.send(Peer::node(to), Message::Shuffle(me, peers, steps, self.last_walk_id));
                 }
-                ctx.arm(Timer::Shuffle, settings.tree.shuffle);
+                ctx.arm(Timer::Shuffle, settings.tree.shuffle_interval);
             }
             Timer::Broadcast => {
                 self.broadcast(ctx);
                 let settings = &self.shared.settings;
-                if settings.broadcasts_at(ctx.now() + settings.every) {
-                    ctx.arm(Timer::Broadcast, settings.every);
+                if settings.broadcasts_at(ctx.now() + settings.interval) {
+                    ctx.arm(Timer::Broadcast, settings.interval);
                 }
             }
             Timer::Missing(id) => self.fetch(id, ctx),
@@ -421,7 +421,7 @@ impl PlumtreeNode {
         }
         let by = self.announced.entry(id).or_default();
         if by.is_empty() {
-            ctx.arm(Timer::Missing(id), self.shared.settings.tree.missing);
+            ctx.arm(Timer::Missing(id), self.shared.settings.tree.graft_timeout);
         }
         by.push((from, hops));
     }
@@ -433,6 +433,6 @@ impl PlumtreeNode {
         self.lazy.remove(&from);
         ctx.mark("grafted");
         ctx.send(Peer::node(from), Message::Graft(id));
-        ctx.arm(Timer::Missing(id), self.shared.settings.tree.refetch);
+        ctx.arm(Timer::Missing(id), self.shared.settings.tree.graft_retry_timeout);
     }
 }

@@ -10,15 +10,13 @@ pub struct Rumor {
     /// Direction in which a call passes the rumor.
     pub exchange: Exchange,
     /// Schedule of the calls: synchronous cycles or random intervals.
-    #[serde(alias = "schedule")]
-    #[describe(prefer_alias)]
-    pub pace: CallSchedule,
+    #[serde(alias = "pace")]
+    pub schedule: CallSchedule,
     /// Events that count towards the stop rule in `stop_rule`.
     pub feedback: Feedback,
     /// Condition under which a node stops spreading the rumor.
-    #[serde(alias = "stop_rule")]
-    #[describe(prefer_alias)]
-    pub interest: StopRule,
+    #[serde(alias = "interest")]
+    pub stop_rule: StopRule,
     /// Number of nodes that know the rumor at the start, counted from node 0. Default: 1.
     #[serde(default = "one")]
     pub origins: u32,
@@ -27,14 +25,12 @@ pub struct Rumor {
     pub fanout: u32,
     /// Maximum number of calls that a node accepts in one cycle, up to 60,000. Requires `schedule: Cycles`. Default:
     /// unlimited.
-    #[serde(default, alias = "connection_limit")]
-    #[describe(prefer_alias)]
-    pub connections: Option<u32>,
+    #[serde(default, alias = "connections")]
+    pub connection_limit: Option<u32>,
     /// Number of other nodes that a caller tries in one cycle after a call is rejected. Requires `connection_limit`.
     /// Default: 0.
-    #[serde(default, alias = "hunt_limit")]
-    #[describe(prefer_alias)]
-    pub hunts: u8,
+    #[serde(default, alias = "hunts")]
+    pub hunt_limit: u8,
     /// Size of the rumor, from 1 B to 1 GiB. A call without the rumor is 16 B. Default: 1 KiB.
     #[serde(default = "payload")]
     pub payload: Bytes,
@@ -61,9 +57,8 @@ pub enum CallSchedule {
     /// Synchronous cycles: each node calls at every multiple of this length on its own clock. At least 1 µs.
     Cycles(SimDuration),
     /// Asynchronous calls: before each call, a node waits for a time drawn from this distribution.
-    #[serde(alias = "Asynchronous")]
-    #[describe(prefer_alias)]
-    Freely(Distribution),
+    #[serde(alias = "Freely")]
+    Asynchronous(Distribution),
 }
 
 /// Events that count towards a node's decision to stop spreading the rumor.
@@ -85,9 +80,8 @@ pub enum Feedback {
 #[serde(rename = "Interest")]
 pub enum StopRule {
     /// Never stop.
-    #[serde(alias = "Never")]
-    #[describe(prefer_alias)]
-    Kept,
+    #[serde(alias = "Kept")]
+    Never,
     /// Coin: after each counted event, the node stops with probability 1/k.
     Coin {
         /// Inverse of the probability, at least 1.
@@ -108,7 +102,7 @@ impl StopRule {
     /// the running total for `Counter`.
     pub fn should_stop(self, count: &mut u16, rng: &mut Rng) -> bool {
         match self {
-            StopRule::Kept => false,
+            StopRule::Never => false,
             StopRule::Coin { k } => rng.chance(1.0 / k),
             StopRule::Counter { k, .. } => {
                 *count += 1;
@@ -153,19 +147,19 @@ impl Rumor {
                 format!("must be 1 to {others} (the number of other nodes), found {}", self.fanout),
             );
         }
-        if self.hunts > 0 && self.connections.is_none() {
+        if self.hunt_limit > 0 && self.connection_limit.is_none() {
             return fail("hunts", "requires `connection_limit`: without it no call is rejected".into());
         }
-        if self.connections.is_some() && matches!(self.pace, CallSchedule::Freely(_)) {
+        if self.connection_limit.is_some() && matches!(self.schedule, CallSchedule::Asynchronous(_)) {
             return fail("connections", "a limit for each cycle needs schedule: Cycles(…)".into());
         }
-        if self.connections == Some(0) || self.connections.is_some_and(|limit| limit > 60_000) {
+        if self.connection_limit == Some(0) || self.connection_limit.is_some_and(|limit| limit > 60_000) {
             return fail("connections", "from 1 to 60000; leave it out for any number".into());
         }
         if self.payload.0 == 0 || self.payload.0 > 1 << 30 {
             return fail("payload", "from 1B to 1GiB".into());
         }
-        match self.interest {
+        match self.stop_rule {
             StopRule::Coin { k } if !(k.is_finite() && k >= 1.0) => {
                 return fail("interest.Coin.k", format!("a finite number, 1 or more, found {k}"));
             }
@@ -176,11 +170,11 @@ impl Rumor {
             }
             _ => {}
         }
-        match &self.pace {
+        match &self.schedule {
             CallSchedule::Cycles(length) if length.0 < 1000 => {
                 fail("pace", "a cycle lasts at least 1us".into())
             }
-            CallSchedule::Freely(gap) => match gap.validate() {
+            CallSchedule::Asynchronous(gap) => match gap.validate() {
                 Err(reason) => fail("pace", reason),
                 Ok(()) if gap.mean().is_none_or(|mean| mean == SimDuration::ZERO) => {
                     fail("pace", "the gaps have a mean above 0".into())
@@ -193,7 +187,7 @@ impl Rumor {
 
     /// Checks that a call's message exchange fits within one cycle at the mean network latency.
     pub(super) fn check_network(&self, network: &NetworkConfig) -> Result<(), (String, String)> {
-        let CallSchedule::Cycles(length) = self.pace else { return Ok(()) };
+        let CallSchedule::Cycles(length) = self.schedule else { return Ok(()) };
         // Count the one-way trips: the call, plus the reply and the feedback where this variant has them.
         let legs = match (self.exchange, self.feedback) {
             (Exchange::Push, Feedback::Blind) => 1,

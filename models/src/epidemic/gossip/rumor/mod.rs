@@ -52,9 +52,9 @@ impl Model for Rumor {
     }
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Arc<NodeConfig>>> {
-        let interval = match &self.pace {
+        let interval = match &self.schedule {
             CallSchedule::Cycles(length) => *length,
-            CallSchedule::Freely(gap) => gap.mean().unwrap_or(SimDuration(1)),
+            CallSchedule::Asynchronous(gap) => gap.mean().unwrap_or(SimDuration(1)),
         };
         cluster.alike(Arc::new(NodeConfig { settings: self.clone(), nodes: cluster.nodes, interval }))
     }
@@ -86,7 +86,7 @@ impl ProgressProbe<RumorNode> for Rumor {
         let gaps: Vec<Gap> = uninformed.map(gap).collect();
         if gaps.len() == nodes.len() {
             Observed::NothingDue("no live member knows the rumor; raise `origins`")
-        } else if !gaps.is_empty() && self.interest != StopRule::Kept {
+        } else if !gaps.is_empty() && self.stop_rule != StopRule::Never {
             Observed::NothingDue(
                 "some members lack the rumor, which a stop rule allows; bound the metric `residue` instead",
             )

@@ -169,16 +169,16 @@ impl Node for RumorNode {
     }
 
     fn on_timer(&mut self, (): (), ctx: &mut Ctx<'_>) {
-        let cycle = match self.shared.settings.pace {
+        let cycle = match self.shared.settings.schedule {
             CallSchedule::Cycles(_) => self.cycle_at(ctx),
             // In asynchronous mode, a node's cycle is the time between two of its calls.
-            CallSchedule::Freely(_) => self.cycle.wrapping_add(1),
+            CallSchedule::Asynchronous(_) => self.cycle.wrapping_add(1),
         };
         self.advance_cycle(cycle, ctx);
         let settings = &self.shared.settings;
         let calls = settings.exchange != Exchange::Push || self.spreads(cycle);
         if calls {
-            self.hunts = settings.hunts;
+            self.hunts = settings.hunt_limit;
             for _ in 0..settings.fanout {
                 self.call(cycle, ctx);
             }
@@ -215,7 +215,7 @@ impl RumorNode {
         if self.has_heard() {
             view.show(&Knowledge::new(0).duplicates(self.duplicates.into()).spreading(self.is_spreading()));
         }
-        if let CallSchedule::Cycles(length) = self.shared.settings.pace {
+        if let CallSchedule::Cycles(length) = self.shared.settings.schedule {
             view.show(&Rounds::new(length));
         }
     }
@@ -233,9 +233,9 @@ impl RumorNode {
     /// Returns the current cycle. Allows 0.1% of a cycle as slack, because a drifting clock may fire a timer slightly
     /// early.
     fn cycle_at(&self, ctx: &Ctx<'_>) -> u32 {
-        match self.shared.settings.pace {
+        match self.shared.settings.schedule {
             CallSchedule::Cycles(length) => ((ctx.now().0 + length.0 / 1000) / length.0) as u32,
-            CallSchedule::Freely(_) => self.cycle,
+            CallSchedule::Asynchronous(_) => self.cycle,
         }
     }
 
@@ -243,7 +243,7 @@ impl RumorNode {
     /// `cycle`.
     fn knew(&self, cycle: u32) -> bool {
         self.has_heard()
-            && (self.heard != cycle || matches!(self.shared.settings.pace, CallSchedule::Freely(_)))
+            && (self.heard != cycle || matches!(self.shared.settings.schedule, CallSchedule::Asynchronous(_)))
     }
 
     fn spreads(&self, cycle: u32) -> bool {
@@ -277,14 +277,14 @@ impl RumorNode {
         if !self.is_spreading() {
             return;
         }
-        if self.shared.settings.interest.should_stop(&mut self.count, ctx.rng()) {
+        if self.shared.settings.stop_rule.should_stop(&mut self.count, ctx.rng()) {
             self.flags &= !HOT;
             ctx.mark("lost interest");
         }
     }
 
     fn on_useful_contact(&mut self) {
-        self.shared.settings.interest.on_useful_contact(&mut self.count);
+        self.shared.settings.stop_rule.on_useful_contact(&mut self.count);
     }
 
     /// Handles feedback on a sent rumor. Ignores it as a duplicate if no feedback is outstanding.
@@ -312,7 +312,7 @@ impl RumorNode {
         cycle: u32,
         ctx: &mut Ctx<'_>,
     ) {
-        if let Some(limit) = self.shared.settings.connections {
+        if let Some(limit) = self.shared.settings.connection_limit {
             if u32::from(self.accepted_calls) >= limit {
                 ctx.mark("turned away");
                 return ctx.send(from, Message::Busy(number));
@@ -367,9 +367,9 @@ impl RumorNode {
         self.heard = cycle;
         self.flags |= HOT;
         ctx.mark("heard");
-        let round = match self.shared.settings.pace {
+        let round = match self.shared.settings.schedule {
             CallSchedule::Cycles(_) => u64::from(cycle),
-            CallSchedule::Freely(_) => ctx.now().0 / self.shared.interval.0,
+            CallSchedule::Asynchronous(_) => ctx.now().0 / self.shared.interval.0,
         };
         ctx.measure("heard_round", round as i64);
         if self.shared.settings.exchange == Exchange::Push {
@@ -378,12 +378,12 @@ impl RumorNode {
     }
 
     fn arm(&self, ctx: &mut Ctx<'_>) {
-        let after = match &self.shared.settings.pace {
+        let after = match &self.shared.settings.schedule {
             CallSchedule::Cycles(length) => {
                 let next = (u64::from(self.cycle_at(ctx)) + 1) * length.0;
                 SimDuration(next - ctx.now().0)
             }
-            CallSchedule::Freely(gap) => gap.sample(ctx.rng()),
+            CallSchedule::Asynchronous(gap) => gap.sample(ctx.rng()),
         };
         ctx.arm((), after);
     }

@@ -65,7 +65,7 @@ fn check_unused(log: &PartitionedLog) -> Checked {
     let unused = [
         ("applications", log.applications != 1, "each instance with a `Publish` step has a producer"),
         ("topics", log.topics != 1, "each entry of the graph's `topics` has brokers of its own"),
-        ("background_rate", log.background.is_some(), "add load to a service that publishes"),
+        ("background_rate", log.background_rate.is_some(), "add load to a service that publishes"),
         ("projection", log.projection.is_some(), "let a subscription's service write to a store"),
     ];
     let of_groups = log.groups.iter().enumerate().flat_map(|(index, group)| {

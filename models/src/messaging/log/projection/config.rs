@@ -22,9 +22,8 @@ pub struct Projection {
     /// A scheduled rebuild of the read model, for which nodes replay all events. Default: none.
     pub rebuild: Option<Rebuild>,
     /// Whether a node serves reads while it replays events after a restart or during a rebuild. Default: false.
-    #[serde(alias = "serve_while_rebuilding")]
-    #[describe(prefer_alias)]
-    pub answers_early: bool,
+    #[serde(alias = "answers_early")]
+    pub serve_while_rebuilding: bool,
 }
 
 /// Consistency of reads from a projection.
@@ -46,9 +45,8 @@ pub struct Rebuild {
     /// Time at which the first node starts to rebuild.
     pub at: SimDuration,
     /// Delay between the rebuilds of consecutive nodes. Default: 0, all at once.
-    #[serde(default, alias = "stagger")]
-    #[describe(prefer_alias)]
-    pub apart: SimDuration,
+    #[serde(default, alias = "apart")]
+    pub stagger: SimDuration,
 }
 
 impl Default for Projection {
@@ -59,7 +57,7 @@ impl Default for Projection {
             reads: Reads::Present,
             snapshots: None,
             rebuild: None,
-            answers_early: false,
+            serve_while_rebuilding: false,
         }
     }
 }

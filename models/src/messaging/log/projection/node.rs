@@ -84,7 +84,7 @@ impl Node for ProjectionNode {
         }
         if let Some(rebuild) = settings.rebuild.filter(|_| view.model.version == 0) {
             let index = ctx.me().index() as u32 - shared.first_view();
-            let at = Time::ZERO + rebuild.at + rebuild.apart.times(f64::from(index));
+            let at = Time::ZERO + rebuild.at + rebuild.stagger.times(f64::from(index));
             ctx.arm(Timer::Rebuild, at.since(ctx.now()));
         }
         view.fetcher.refresh_metadata(ctx);
@@ -242,7 +242,7 @@ impl ProjectionNode {
     fn serve_query(&mut self, query: Query, ctx: &mut Ctx<'_>) {
         let Query { from, number, key, partition, at_least } = query;
         let position = self.model.position(partition);
-        let is_ready = self.replaying_since.is_none() || self.settings().answers_early;
+        let is_ready = self.replaying_since.is_none() || self.settings().serve_while_rebuilding;
         if is_ready && position < at_least {
             return self.waiting.push(query);
         }

@@ -54,7 +54,7 @@ impl Node for Publisher {
     fn on_request(&mut self, Request { id: request, operation, .. }: Request, ctx: &mut Ctx<'_>) {
         self.published = self.published.wrapping_add(1);
         let id = RequestId { client: ctx.me(), process: ctx.life(), serial: self.published, attempt: 1 };
-        let gives_up_at = ctx.now() + self.shared.settings.heartbeat;
+        let gives_up_at = ctx.now() + self.shared.settings.session_timeout;
         let task =
             Unconfirmed { request, operation, gives_up_at, sent_to: None, is_redirected: false, unknown: 0 };
         self.unconfirmed.insert(id, task);

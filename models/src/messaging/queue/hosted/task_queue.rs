@@ -230,14 +230,14 @@ impl Hosted for TaskQueue {
         refuse_replaced(&[
             ("workers", self.workers != default.workers, "the consuming service's `instances`"),
             ("concurrency", self.concurrency != default.concurrency, "the subscription's `concurrency`"),
-            ("attempts", self.delivery_limit != default.delivery_limit, "the subscription's `attempts`"),
-            ("backoff", self.retry != default.retry, "the subscription's `backoff`"),
+            ("attempts", self.attempts != default.attempts, "the subscription's `attempts`"),
+            ("backoff", self.backoff != default.backoff, "the subscription's `backoff`"),
             ("work", self.work != default.work, "`Work` in the consumer's steps"),
-            ("failure_rate", self.failures != default.failures, "`Fail` in the consumer's steps"),
+            ("failure_rate", self.failure_rate != default.failure_rate, "`Fail` in the consumer's steps"),
             ("poison", self.poison != default.poison, "the consuming service's `poison`"),
             ("idempotent", self.idempotent, "the consuming service's `dedup`"),
-            ("store_write_time", self.store_write != default.store_write, store),
-            ("store_concurrency", self.store_limit != default.store_limit, store),
+            ("store_write_time", self.store_write_time != default.store_write_time, store),
+            ("store_concurrency", self.store_concurrency != default.store_concurrency, store),
         ])?;
         self.check(layout.brokers.saturating_add(self.workers + 1))
     }
@@ -250,8 +250,8 @@ impl Hosted for TaskQueue {
                 workers: subscriber.instances,
                 concurrency: subscriber.concurrency,
                 prefetch: if self.prefetch == 0 { 0 } else { self.prefetch.max(subscriber.concurrency) },
-                retry: queue.backoff,
-                delivery_limit: 0,
+                backoff: queue.backoff,
+                attempts: 0,
                 ..self.clone()
             };
             Arc::new(NodeConfig { settings, brokers, raft: raft.clone(), subscription: Some(queue) })

@@ -232,7 +232,7 @@ impl RabbitMq {
             workers: self.workers,
             concurrency: self.concurrency,
             work: self.work.clone(),
-            failures: self.failure_rate,
+            failure_rate: self.failure_rate,
             poison: self.poison,
             acknowledge: if self.auto_ack { Acknowledge::Automatic } else { Acknowledge::Manual },
             idempotent: self.idempotent,

@@ -206,9 +206,9 @@ impl ClientRules for RabbitMq {
     fn check_clients(&self, _: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
         let first = self.first_publisher();
         for (index, client) in clients.iter().enumerate() {
-            let enqueues = client.mix.operations.iter().any(|(kind, _)| *kind == OperationKind::Enqueue);
+            let enqueues = client.workload.operations.iter().any(|(kind, _)| *kind == OperationKind::Enqueue);
             if enqueues
-                && !matches!(client.routing, Routing::OwnFrom(node) | Routing::Node(node) if node >= first)
+                && !matches!(client.routing, Routing::LocalFrom(node) | Routing::Node(node) if node >= first)
             {
                 let reason = format!(
                     "clients enqueue at the publishers, from node {first} on; use LocalFrom({first})"
@@ -220,7 +220,7 @@ impl ClientRules for RabbitMq {
     }
 
     fn first_local_node(&self, _: &Cluster, clients: &ClientConfig) -> u32 {
-        let enqueues = clients.mix.operations.iter().any(|(kind, _)| *kind == OperationKind::Enqueue);
+        let enqueues = clients.workload.operations.iter().any(|(kind, _)| *kind == OperationKind::Enqueue);
         if enqueues { self.first_publisher() } else { 0 }
     }
 }

@@ -147,8 +147,8 @@ impl<'g> Survey<'g> {
     pub(super) fn services_that_cache_stores(mut self) -> Names {
         let (graph, mut services) = (self.graph, Names::new());
         graph.for_each_step(&mut |service, step| {
-            if let Step::Cached { miss, .. } = step
-                && (!self.steps(service, miss).reads.is_empty() || self.has_cycle)
+            if let Step::Cached { on_miss, .. } = step
+                && (!self.steps(service, on_miss).reads.is_empty() || self.has_cycle)
             {
                 services.insert(service.to_string());
             }
@@ -252,11 +252,11 @@ impl<'g> Survey<'g> {
                 let reach = own.and(self.call(edge)).and(self.relay(&edge.to));
                 if is_required(edge) { reach } else { reach.optional() }
             }
-            Step::All { calls, need } => {
+            Step::All { calls, required } => {
                 let reach = calls.iter().fold(own, |reach, edge| reach.and(self.call(edge)));
-                if need.is_none_or(|need| need as usize == calls.len()) { reach } else { reach.optional() }
+                if required.is_none_or(|required| required as usize == calls.len()) { reach } else { reach.optional() }
             }
-            Step::Spread { call, need: Some(0), .. } => self.call(call).repeated().optional(),
+            Step::Spread { call, required: Some(0), .. } => self.call(call).repeated().optional(),
             Step::Spread { call, .. } => self.call(call).repeated(),
             Step::Repeat { times: Times::Fixed(1..), .. } => all().repeated(),
             // These reads are of other keys than the operation's.

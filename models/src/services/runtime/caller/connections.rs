@@ -88,8 +88,8 @@ impl Caller {
             (&plan.parts[usize::from(plan_edge.to)], &mut out.connections[instance as usize]);
         let Some(timeout) = plan_edge
             .spec
-            .connect
-            .filter(|_| plan_edge.pool.is_none() && !connection.is_open(ctx.now(), plan_edge.spec.idle))
+            .connect_timeout
+            .filter(|_| plan_edge.pool.is_none() && !connection.is_open(ctx.now(), plan_edge.spec.idle_timeout))
         else {
             return self.dispatch(to, plan_edge, edge, attempt, ctx);
         };

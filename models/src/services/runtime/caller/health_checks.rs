@@ -31,8 +31,8 @@ impl Caller {
             }
         }
         timers
-            .at(ctx.now() + SimDuration(check.timeout.0.min(check.every.0)), Wake::ProbeLate { edge, round });
-        timers.at(ctx.now() + check.every, Wake::Probe { edge });
+            .at(ctx.now() + SimDuration(check.timeout.0.min(check.interval.0)), Wake::ProbeLate { edge, round });
+        timers.at(ctx.now() + check.interval, Wake::Probe { edge });
     }
 
     /// Returns whether `round` is the latest round of an edge's health checks.

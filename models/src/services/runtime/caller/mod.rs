@@ -145,7 +145,7 @@ impl Caller {
             EdgeState {
                 stack,
                 policies: edge.spec.policies.clone(),
-                chance: edge.spec.chance.get(),
+                chance: edge.spec.probability.get(),
                 balancer: owner.unwrap_or(index),
                 flights: Vec::new(),
                 connections: vec![Connection::default(); to.count as usize],
@@ -158,7 +158,7 @@ impl Caller {
                     || edge.spec.balance_by.is_some()
                     || edge.spec.sidecar.is_some(),
                 has_rules: !edge.spec.failures.is_default(),
-                may_defer: edge.spec.delay.is_some() || edge.spec.connect.is_some(),
+                may_defer: edge.spec.delay.is_some() || edge.spec.connect_timeout.is_some(),
                 counters: EdgeCounters::default(),
                 may_degrade: edge.lesser,
                 probes: 0,
@@ -194,7 +194,7 @@ impl Caller {
             // A random phase staggers the edges' timers.
             let phase = ctx.rng().unit();
             if let Some(check) = edge.spec.balancer.health.filter(|_| self.edges[index].balancer == index) {
-                timers.at(ctx.now() + check.every.times(phase), Wake::Probe { edge: number });
+                timers.at(ctx.now() + check.interval.times(phase), Wake::Probe { edge: number });
             }
             if let Some(ttl) = edge.spec.ttl {
                 timers.at(ctx.now() + ttl.times(phase), Wake::Lookup { edge: number });

@@ -30,12 +30,12 @@ pub(crate) struct EjectionRules {
 impl From<Outliers> for EjectionRules {
     fn from(config: Outliers) -> EjectionRules {
         EjectionRules {
-            failures: config.failures,
-            max_share: config.at_most.get(),
+            failures: config.consecutive_failures,
+            max_share: config.max_share.get(),
             always_eject_one: false,
-            base: config.eject_for,
-            max_duration: config.eject_for_most.max(config.eject_for),
-            interval: config.forgives_every,
+            base: config.base_ejection_time,
+            max_duration: config.max_ejection_time.max(config.base_ejection_time),
+            interval: config.decay_interval,
             align_to_interval: false,
             uneject_on_health_check: false,
             rate: config.rate,
@@ -55,10 +55,10 @@ impl From<OutlierDetection> for EjectionRules {
             align_to_interval: true,
             uneject_on_health_check: config.successful_active_health_check_uneject_host,
             rate: Some(RateOutliers {
-                every: config.interval,
-                least: config.success_rate_request_volume,
-                deviations: f64::from(config.success_rate_stdev_factor) / 1000.0,
-                hosts: config.success_rate_minimum_hosts,
+                interval: config.interval,
+                minimum_calls: config.success_rate_request_volume,
+                stdev_factor: f64::from(config.success_rate_stdev_factor) / 1000.0,
+                minimum_hosts: config.success_rate_minimum_hosts,
             }),
         }
     }

@@ -83,7 +83,7 @@ impl Caller {
         // A timeout counts as a failure of the instance; other cancellations do not.
         let ending = (reason == CancelReason::Late).then_some(Ending::TIMEOUT);
         self.end_attempt(plan, part, edge, attempt, End::GivenUp(ending), ctx);
-        if reason == CancelReason::Tied || plan_edge.spec.cancels {
+        if reason == CancelReason::Tied || plan_edge.spec.propagate_cancel {
             let to = plan.parts[usize::from(plan_edge.to)].first + instance;
             ctx.send(Peer::node(to), Message::Cancel { attempt: attempt.raw(), edge, port });
         }
@@ -93,7 +93,7 @@ impl Caller {
     pub(in crate::services) fn resets(&self, plan: &Plan, part: &Part, send: &mut dyn FnMut(Peer, Message)) {
         for (edge, (out, plan_edge)) in self.edges.iter().zip(&part.edges).enumerate() {
             let first = plan.parts[usize::from(plan_edge.to)].first;
-            for flight in out.flights.iter().flatten().filter(|_| plan_edge.spec.cancels) {
+            for flight in out.flights.iter().flatten().filter(|_| plan_edge.spec.propagate_cancel) {
                 let cancel =
                     Message::Cancel { attempt: flight.attempt.raw(), edge: edge as u16, port: flight.port };
                 send(Peer::node(first + flight.instance), cancel);

@@ -202,7 +202,7 @@ impl Database {
     }
 
     fn reschedule(&mut self, host: &mut DbContext<'_, '_>) {
-        let unlimited = Cores { count: u32::MAX, switching: Ratio::ZERO, quota: None };
+        let unlimited = Cores { count: u32::MAX, context_switch_cost: Ratio::ZERO, quota: None };
         self.queries.shares.reschedule(&self.db.spec.cores.unwrap_or(unlimited), host.timers, host.ctx);
     }
 

@@ -90,7 +90,7 @@ impl Deployment<'_> {
     /// Returns the start time of the next rollout.
     fn next_rollout(&self, progress: &Progress) -> Time {
         let Some(rollout) = &self.spec.rollout else { return Time::NEVER };
-        match (progress.begun, rollout.every) {
+        match (progress.begun, rollout.interval) {
             (0, _) => Time::ZERO + rollout.from,
             (_, None) => Time::NEVER,
             (begun, Some(every)) => {
@@ -157,7 +157,7 @@ impl Controller {
         if now >= service.next_rollout(&progress) {
             let version = service.spec.rollout.as_ref().and_then(|rollout| rollout.version.as_ref());
             let draw = ctx.rng().unit();
-            let is_changed = version.is_some_and(|version| draw < version.chance.get());
+            let is_changed = version.is_some_and(|version| draw < version.probability.get());
             progress.begin(is_changed, &strategy, now);
             ctx.mark("rollout begins");
         }

@@ -49,7 +49,7 @@ impl Scaler {
     ) -> Scaler {
         let now = ctx.now();
         // Use a random offset, so that decisions are not synchronized with load reports.
-        timers.at(now + config.every.times(ctx.rng().unit()), Wake::Decide);
+        timers.at(now + config.interval.times(ctx.rng().unit()), Wake::Decide);
         let empty = |_| InstanceReports { reports: Delayed(VecDeque::new()), incarnation: 0, since: now };
         let instances = (0..service.part.count).map(empty).collect();
         Scaler {
@@ -85,7 +85,7 @@ impl Scaler {
         ctx: &mut Ctx<'_>,
     ) -> u32 {
         let (now, current) = (ctx.now(), service.replicas());
-        timers.at(now + config.every, Wake::Decide);
+        timers.at(now + config.interval, Wake::Decide);
         let metrics = self.metrics(config, service, now);
         // Without metrics, keep the current number.
         let wanted = match &mut self.policy {
@@ -190,7 +190,7 @@ impl InstanceReports {
         let is_young = pod.since > Time::ZERO && now < pod.since + CPU_INITIALIZATION_PERIOD;
         let counts = match pod.ready {
             // The report must cover only time in which the pod was ready.
-            Some(ready) if is_young => from >= ready + config.reports + config.delay,
+            Some(ready) if is_young => from >= ready + config.report_interval + config.delay,
             None if is_young => false,
             _ => pod.was_ready,
         };
@@ -203,5 +203,5 @@ impl InstanceReports {
 
 /// Returns the age beyond which a report counts as missing. It tolerates one lost or late report.
 fn max_age(config: &Autoscale) -> SimDuration {
-    config.reports.times(2.0)
+    config.report_interval.times(2.0)
 }

@@ -42,7 +42,7 @@ impl Server {
             }
             Stage::Starting | Stage::Up | Stage::Lingering => self.duplicate_outcome(origin, now),
         };
-        let full = env.spec.room.is_some_and(|capacity| self.queue.len() >= capacity)
+        let full = env.spec.queue_capacity.is_some_and(|capacity| self.queue.len() >= capacity)
             && self.workers.busy() >= env.spec.workers;
         let (outcome, hint) = match turned_away {
             Some(outcome) => (outcome, 0.0),
@@ -110,7 +110,7 @@ impl Server {
     fn may_pack(&self, origin: &NewJob, spec: &ServiceSpec) -> bool {
         self.queue.len() >= PACK_FROM
             && spec.queue == Discipline::Fifo
-            && spec.abandoned == OnCancel::GoesOn
+            && spec.on_cancel == OnCancel::Continue
             && origin.tie == Tie::No
             && origin.port.is_none()
     }
@@ -130,11 +130,11 @@ impl Server {
         let job = self.jobs.insert(origin);
         self.on_jobs_changed(env);
         let name = (origin.from, origin.edge, origin.attempt);
-        if tied || env.spec.abandoned != OnCancel::GoesOn {
+        if tied || env.spec.on_cancel != OnCancel::Continue {
             cold_path();
             self.index.insert(name, job);
         }
-        if env.spec.abandoned == OnCancel::Stops {
+        if env.spec.on_cancel == OnCancel::Abort {
             cold_path();
             env.timers.at(origin.deadline, Wake::Overdue { job });
         }

@@ -106,7 +106,7 @@ impl Server {
         scaled.meter.begin(now);
         scaled.idle_since = now;
         if fleet.scaler.is_some() {
-            env.timers.at(now + config.reports, Wake::Report { life: scaled.incarnation });
+            env.timers.at(now + config.report_interval, Wake::Report { life: scaled.incarnation });
         }
         report_role("serving", env);
         self.arm_idle_timer(env);
@@ -219,7 +219,7 @@ impl Server {
             scaler.filter(|_| life == scaled.incarnation && self.lifecycle.stage() == Stage::Up)
         {
             self.send_load(scaler, life, env);
-            env.timers.at(env.ctx.now() + config.reports, Wake::Report { life });
+            env.timers.at(env.ctx.now() + config.report_interval, Wake::Report { life });
         }
     }
 }

@@ -256,8 +256,8 @@ pub(crate) fn scalability_factor(spec: &ServiceSpec, instances: u32) -> f64 {
 /// Returns the load-dependent slowdown factor for an instance with `job_count` jobs.
 #[inline]
 fn load_factor(spec: &ServiceSpec, job_count: u32) -> f64 {
-    let Some(strain) = spec.strain else { return 1.0 };
+    let Some(strain) = spec.slowdown else { return 1.0 };
     cold_path();
-    let free = 1.0 - f64::from(job_count) / f64::from(strain.full);
+    let free = 1.0 - f64::from(job_count) / f64::from(strain.saturation);
     if free <= 1.0 / MAX_SLOWDOWN { MAX_SLOWDOWN } else { 1.0 / free }
 }

@@ -195,7 +195,7 @@ impl Server {
             }
         }
         if let Some(pauses) = &env.spec.pauses {
-            let at = now + pauses.every.sample(env.ctx.rng());
+            let at = now + pauses.interval.sample(env.ctx.rng());
             env.timers.at(at, Wake::Pause);
         }
     }
@@ -224,7 +224,7 @@ impl Server {
     pub(in crate::services) fn toggle_pause(&mut self, env: &mut Env<'_, '_>) {
         let Some(pauses) = &env.spec.pauses else { return };
         self.lifecycle.is_paused = !(self.lifecycle.is_paused || self.outlived_pause());
-        let next = if self.lifecycle.is_paused { &pauses.lasts } else { &pauses.every };
+        let next = if self.lifecycle.is_paused { &pauses.duration } else { &pauses.interval };
         let at = env.ctx.now() + next.sample(env.ctx.rng());
         env.timers.at(at, Wake::Pause);
         if self.lifecycle.is_paused {
@@ -287,7 +287,7 @@ impl Server {
             }
             2 => {
                 self.end_process(env);
-                Some(deploy.down)
+                Some(deploy.downtime)
             }
             _ => {
                 self.lifecycle.stage = Stage::Up;

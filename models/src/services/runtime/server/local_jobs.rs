@@ -62,7 +62,7 @@ impl Server {
     /// Queues a local job and returns its slot. The job starts at the next `serve`, which may also finish it.
     pub(in crate::services) fn queue_local_job(&mut self, local: LocalJob, env: &mut Env<'_, '_>) -> u32 {
         let slot = self.insert_local_job(local, env);
-        if env.spec.abandoned == OnCancel::Stops {
+        if env.spec.on_cancel == OnCancel::Abort {
             env.timers.at(local.deadline, Wake::Overdue { job: slot });
         }
         self.queue.push(slot, local.baggage.priority, env.ctx.now());

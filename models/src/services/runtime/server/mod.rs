@@ -193,7 +193,7 @@ impl Server {
     fn start_job(&mut self, slot: u32, now: Time, env: &mut Env<'_, '_>) {
         let job = self.jobs.get_mut(slot);
         let useless = job.abandoned || now >= job.deadline;
-        if useless && env.spec.abandoned != OnCancel::GoesOn {
+        if useless && env.spec.on_cancel != OnCancel::Continue {
             cold_path();
             env.ctx.mark("dropped unserved");
             let end = if job.abandoned { Outcome::TakenBack } else { Outcome::Timeout };
@@ -246,7 +246,7 @@ impl Server {
             let job = job.clone();
             return self.finish_internal_job(tester, &job, outcome, env);
         }
-        if job.tie != Tie::No || env.spec.abandoned != OnCancel::GoesOn {
+        if job.tie != Tie::No || env.spec.on_cancel != OnCancel::Continue {
             cold_path();
             self.index.swap_remove(&(job.from, job.edge, job.attempt));
         }
@@ -350,7 +350,7 @@ impl Server {
         if !running && self.queue.remove(slot) {
             env.ctx.mark("taken back");
             self.finish(slot, Outcome::TakenBack, env);
-        } else if env.spec.abandoned == OnCancel::Stops {
+        } else if env.spec.on_cancel == OnCancel::Abort {
             self.queue.remove(slot);
             env.ctx.mark("stopped");
             self.finish(slot, Outcome::TakenBack, env);

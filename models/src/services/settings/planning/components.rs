@@ -88,7 +88,7 @@ fn detection_by_caller(edge: &Edge) -> SimDuration {
         _ => None,
     });
     let health =
-        edge.balancer.health.iter().map(|check| check.every.times(f64::from(check.down_after) + 1.0));
+        edge.balancer.health.iter().map(|check| check.interval.times(f64::from(check.unhealthy_threshold) + 1.0));
     timeouts.chain(health).max().unwrap_or_default()
 }
 
@@ -96,7 +96,7 @@ fn autoscaler(name: &str, spec: &ServiceSpec) -> Option<Autoscaler> {
     let range = spec.autoscale.as_ref()?;
     let at_maximum = |field| format!("{}={}", path_of("services", name, field), range.max);
     let decision =
-        [range.reports, range.delay, range.every, range.up.window.unwrap_or_default(), range.up.cooldown];
+        [range.report_interval, range.delay, range.interval, range.up.window.unwrap_or_default(), range.up.cooldown];
     let start = [range.start.mean().unwrap_or_default(), time_until_ready(spec)];
     Some(Autoscaler {
         at_maximum: ["instances", "autoscale.min"].map(at_maximum).into(),

@@ -135,7 +135,7 @@ impl<'a> Calculator<'a> {
             cost.hold(caller, Held::Policy(self.calls.len(), index), time);
         }
         self.calls.push((caller, edge));
-        Cost::mixed([(edge.chance.get(), cost)])
+        Cost::mixed([(edge.probability.get(), cost)])
     }
 
     fn route(&mut self, part: &'a str, route: Option<&'a str>) -> Cost<'a> {
@@ -220,7 +220,7 @@ impl<'a> Calculator<'a> {
             | Step::Try { steps, .. }
             | Step::Lease { steps, .. }
             | Step::Refresh(steps) => inner(steps),
-            Step::Cached { miss, .. } => Cost::mixed([(miss_ratio, inner(miss))]),
+            Step::Cached { on_miss, .. } => Cost::mixed([(miss_ratio, inner(on_miss))]),
             Step::Async(steps) | Step::WriteBack { write: steps, .. } => {
                 self.job(service, spec, steps).detached()
             }

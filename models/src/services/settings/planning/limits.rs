@@ -69,7 +69,7 @@ impl Limits<'_> {
     fn of_subscription(&self, name: &str, index: usize) -> Option<Limit> {
         let topic = self.graph.topics.get(name).filter(|topic| topic.broker.is_none())?;
         let path = path_of("topics", name, &format!("subscriptions[{index}].concurrency"));
-        Some(Limit::new("deliveries", &path, topic.subscriptions[index].at_once).shared(true))
+        Some(Limit::new("deliveries", &path, topic.subscriptions[index].concurrency).shared(true))
     }
 
     fn of_store(&self, part: &str, what: Held<'_>) -> Option<Limit> {
@@ -138,7 +138,7 @@ impl Limits<'_> {
         };
         let (noun, field, units, unit) = match &call.policies[layer] {
             Layer::Bulkhead(bulkhead) => {
-                ("bulkhead slots", "Bulkhead.concurrency", bulkhead.places.into(), "")
+                ("bulkhead slots", "Bulkhead.concurrency", bulkhead.concurrency.into(), "")
             }
             Layer::TokenBucket(bucket) => ("rate-limit tokens", "TokenBucket.rate", bucket.rate.get(), "/s"),
             Layer::LeakyBucket(bucket) => ("rate-limit tokens", "LeakyBucket.rate", bucket.rate.get(), "/s"),

@@ -34,8 +34,8 @@ impl Planning for Service {
         });
         for spec in self.services.values() {
             periods.extend(spec.jobs.values().map(|job| job.every));
-            periods.extend(spec.pauses.as_ref().and_then(|pauses| pauses.every.mean()));
-            periods.extend(spec.rollout.as_ref().and_then(|rollout| rollout.every));
+            periods.extend(spec.pauses.as_ref().and_then(|pauses| pauses.interval.mean()));
+            periods.extend(spec.rollout.as_ref().and_then(|rollout| rollout.interval));
             periods.extend(spec.max_connection_age);
         }
         periods.into_iter().max().unwrap_or_default()

@@ -27,13 +27,11 @@ pub struct Autoscale {
     /// Rule that determines the number of instances.
     pub rule: ScaleRule,
     /// Interval between decisions. Default: 15 s, as for Kubernetes' `horizontal-pod-autoscaler-sync-period`.
-    #[serde(default = "fifteen_seconds", alias = "interval")]
-    #[describe(prefer_alias)]
-    pub every: SimDuration,
+    #[serde(default = "fifteen_seconds", alias = "every")]
+    pub interval: SimDuration,
     /// Interval at which instances report their load, as a mean since the last report. Default: 15 s, as in Kubernetes.
-    #[serde(default = "fifteen_seconds", alias = "report_interval")]
-    #[describe(prefer_alias)]
-    pub reports: SimDuration,
+    #[serde(default = "fifteen_seconds", alias = "reports")]
+    pub report_interval: SimDuration,
     /// Delay of metrics: time until a report is available for decisions. Default: 0.
     #[serde(default)]
     pub delay: SimDuration,
@@ -175,8 +173,8 @@ impl Autoscale {
             max,
             start,
             rule,
-            every: fifteen_seconds(),
-            reports: fifteen_seconds(),
+            interval: fifteen_seconds(),
+            report_interval: fifteen_seconds(),
             delay: SimDuration::ZERO,
             up: ScalingBehavior::default(),
             down: ScalingBehavior::default(),
@@ -204,7 +202,7 @@ impl Autoscale {
             return Err(("min", reason.into()));
         }
         self.start.validate().map_err(|reason| ("start", reason))?;
-        for (field, span) in [("every", self.every), ("reports", self.reports)] {
+        for (field, span) in [("every", self.interval), ("reports", self.report_interval)] {
             if span < MIN_INTERVAL {
                 return Err((field, format!("at least {MIN_INTERVAL}")));
             }

@@ -102,8 +102,8 @@ impl ServiceSpec {
     pub(in crate::services) fn resolved(&self) -> ServiceSpec {
         let mut spec = self.clone();
         if let Some(limit) = self.cpu_limit() {
-            let switching = self.cores.map(|cores| cores.switching).unwrap_or_default();
-            spec.cores = Some(Cores { count: self.core_count(), switching, quota: Some(limit) });
+            let context_switch_cost = self.cores.map(|cores| cores.context_switch_cost).unwrap_or_default();
+            spec.cores = Some(Cores { count: self.core_count(), context_switch_cost, quota: Some(limit) });
         }
         if let Some(autoscale) = self.autoscale.as_ref().filter(|_| self.has_kubelet()) {
             spec.lifecycle.get_or_insert_with(|| Lifecycle {

@@ -19,9 +19,8 @@ pub struct Rollout {
     /// Time at which the first rollout begins.
     pub from: SimDuration,
     /// Interval between rollouts. A new rollout supersedes an unfinished one. Default: a single rollout.
-    #[serde(default, alias = "interval")]
-    #[describe(prefer_alias)]
-    pub every: Option<SimDuration>,
+    #[serde(default, alias = "every")]
+    pub interval: Option<SimDuration>,
     /// Order in which instances start and stop. Default: `Rolling()`.
     #[serde(default)]
     pub strategy: Strategy,
@@ -90,9 +89,8 @@ impl Default for Strategy {
 pub struct Version {
     /// Probability that a rollout deploys this version. Otherwise it deploys a version that behaves like the old one.
     /// Default: 100%.
-    #[serde(default = "always", alias = "probability")]
-    #[describe(prefer_alias)]
-    pub chance: Ratio,
+    #[serde(default = "always", alias = "chance")]
+    pub probability: Ratio,
     /// Steps that an instance runs for each call. Default: the old version's steps.
     #[serde(default)]
     pub steps: Option<Vec<Step>>,
@@ -100,9 +98,8 @@ pub struct Version {
     #[serde(default)]
     pub routes: IndexMap<String, Vec<Step>>,
     /// Memory leak: a process runs out of memory and is killed after this many requests. Default: none.
-    #[serde(default, alias = "requests_until_oom")]
-    #[describe(prefer_alias)]
-    pub leak: Option<u32>,
+    #[serde(default, alias = "leak")]
+    pub requests_until_oom: Option<u32>,
 }
 
 /// Automatic rollback: a rollout is reversed if too few requests to the new instances succeed, or if it stops making
@@ -162,7 +159,7 @@ impl Rollout {
     /// # Errors
     /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), (&'static str, String)> {
-        if self.every.is_some_and(|every| every < MIN_INTERVAL) {
+        if self.interval.is_some_and(|every| every < MIN_INTERVAL) {
             return Err(("every", format!("at least {MIN_INTERVAL}")));
         }
         if let Strategy::Canary { steps, .. } = &self.strategy
@@ -179,7 +176,7 @@ impl Rollout {
         {
             return Err(("strategy", "max_surge and max_unavailable: at least one of them above 0".into()));
         }
-        if self.version.as_ref().is_some_and(|version| version.leak == Some(0)) {
+        if self.version.as_ref().is_some_and(|version| version.requests_until_oom == Some(0)) {
             return Err(("version.leak", "at least 1".into()));
         }
         match &self.rollback {

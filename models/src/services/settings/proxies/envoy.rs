@@ -219,9 +219,9 @@ impl Envoy {
     pub(in crate::services) fn balancer(&self) -> BalancerConfig {
         // The router applies the thresholds, and tells the balancer each change.
         let second = SimDuration::secs(1);
-        let health = HealthCheck { every: second, timeout: second, down_after: 1, up_after: 1 };
+        let health = HealthCheck { interval: second, timeout: second, unhealthy_threshold: 1, healthy_threshold: 1 };
         BalancerConfig {
-            choose: match self.lb_policy {
+            algorithm: match self.lb_policy {
                 LbPolicy::RoundRobin => Choice::RoundRobin,
                 LbPolicy::LeastRequest | LbPolicy::Random => Choice::Random,
                 LbPolicy::RingHash => Choice::ConsistentHash { points: 100, bound: None },

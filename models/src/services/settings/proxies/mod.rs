@@ -88,15 +88,15 @@ impl Service {
                 let mut edge = Edge::new(placement.upstream);
                 edge.route = route.map(str::to_string);
                 // A proxy always opens connections, which an upstream with `keep_alive` requires.
-                edge.connect = Some(SimDuration::FOREVER);
+                edge.connect_timeout = Some(SimDuration::FOREVER);
                 vec![Step::Call(edge)]
             };
             let mut spec = ServiceSpec::new(1, forward(None));
             let routes = whole.origin(&name).map(|origin| self.routes_of(origin)).unwrap_or_default();
             spec.routes = routes.into_iter().map(|route| (route.to_string(), forward(Some(route)))).collect();
-            (spec.instances, spec.places) = (placement.instances, placement.zones.to_vec());
+            (spec.instances, spec.zones) = (placement.instances, placement.zones.to_vec());
             if let Proxy::PgBouncer(bouncer) = &proxy {
-                (spec.threads, spec.abandoned) = (Threads::Released, OnCancel::Stops);
+                (spec.threads, spec.on_cancel) = (Threads::Released, OnCancel::Abort);
                 spec.max_connections = Some(bouncer.max_client_conn);
             }
             spec.proxy = Some(Box::new(proxy));

@@ -21,10 +21,10 @@ impl Service {
         }
         let mut graph = self.clone();
         let Service { users, services, proxies, .. } = &mut graph;
-        let caller = ("users", users.nodes, &users.places[..]);
+        let caller = ("users", users.nodes, &users.zones[..]);
         users.calls.iter_mut().for_each(|call| self.redirect(call, caller, proxies));
         for ((name, spec), written) in services.iter_mut().zip(self.services.values()) {
-            let caller = (name.as_str(), written.nodes(), &written.places[..]);
+            let caller = (name.as_str(), written.nodes(), &written.zones[..]);
             let next = spec.rollout.iter_mut().flat_map(|rollout| &mut rollout.version);
             let next = next.flat_map(|version| version.steps.iter_mut().chain(version.routes.values_mut()));
             let jobs = spec.jobs.values_mut().map(|job| &mut job.steps);
@@ -112,7 +112,7 @@ fn for_each_call(steps: &mut [Step], visit: &mut dyn FnMut(&mut Edge)) {
             | Step::ForKeys { steps, .. }
             | Step::Hold { steps, .. }
             | Step::Lock { steps, .. }
-            | Step::Cached { miss: steps, .. }
+            | Step::Cached { on_miss: steps, .. }
             | Step::WriteBack { write: steps, .. } => for_each_call(steps, visit),
             Step::Try { steps: first, otherwise: second } | Step::Flag { on: first, off: second, .. } => {
                 [first, second].into_iter().for_each(|steps| for_each_call(steps, visit));

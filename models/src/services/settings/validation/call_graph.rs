@@ -48,7 +48,7 @@ impl<'a> CallGraph<'a> {
         };
         let mut add = |from: NodeIndex, edge: &Edge, calls: f64| {
             if let Some(to) = lookup(&edge.to, edge.route.as_deref()) {
-                let calls = calls * edge.chance.get();
+                let calls = calls * edge.probability.get();
                 match graph.find_edge(from, to) {
                     Some(known) => graph[known] += calls,
                     None => drop(graph.add_edge(from, to, calls)),
@@ -162,7 +162,7 @@ fn walk(steps: &[Step], reached: f64, add: &mut dyn FnMut(&Edge, f64)) -> f64 {
                 let inside = walk(inner, reached * chance.get(), add);
                 reached = reached * (1.0 - chance.get()) + inside;
             }
-            Step::Cached { miss, .. } => reached = walk(miss, reached, add),
+            Step::Cached { on_miss, .. } => reached = walk(on_miss, reached, add),
             Step::WriteBack { write, .. } => _ = walk(write, reached, add),
             // Count both branches, because the graph must be bounded whether the flag is on or off.
             Step::Flag { on, off, .. } => {

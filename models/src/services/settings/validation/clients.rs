@@ -21,7 +21,7 @@ pub(crate) fn validate(
         let first = clients;
         clients += u64::from(group.count);
         let mut senders = senders(group).map(|client| first + u64::from(client));
-        let operations = group.mix.operations.iter().enumerate();
+        let operations = group.workload.operations.iter().enumerate();
         for (j, (ask, _)) in operations {
             if let OperationKind::Invoke(method) = ask
                 && *method as usize >= known
@@ -39,7 +39,7 @@ pub(crate) fn validate(
                     format!("Node({node}) is a service instance; use a node of `users`, 0 to {}", nodes - 1);
                 return refuse(format!("clients[{i}].routing"), message);
             }
-            Routing::Own => {
+            Routing::Local => {
                 let Some(client) =
                     senders.find(|client| client % u64::from(cluster_nodes) >= u64::from(nodes))
                 else {
@@ -52,7 +52,7 @@ pub(crate) fn validate(
                 );
                 return refuse(format!("clients[{i}].routing"), message);
             }
-            Routing::OwnFrom(from) => {
+            Routing::LocalFrom(from) => {
                 let node = |client: u64| {
                     u64::from(from) + client % u64::from(cluster_nodes.saturating_sub(from).max(1))
                 };
@@ -64,7 +64,7 @@ pub(crate) fn validate(
             }
             Routing::Sticky
             | Routing::StickyFrom(_)
-            | Routing::Near
+            | Routing::StickyLocal
             | Routing::Random
             | Routing::RoundRobin
                 if cluster_nodes > nodes =>

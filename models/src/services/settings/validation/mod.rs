@@ -52,8 +52,8 @@ impl Service {
     pub(crate) fn check(&self, cluster: &Cluster) -> Result<(), Refusal> {
         self.check_proxies()?;
         let mut placed = self.with_proxies_as_services().into_owned();
-        for spec in placed.services.values_mut().filter(|spec| spec.places.is_empty()) {
-            spec.places.clone_from(&cluster.places);
+        for spec in placed.services.values_mut().filter(|spec| spec.zones.is_empty()) {
+            spec.zones.clone_from(&cluster.places);
         }
         placed.check_placed(cluster)
     }
@@ -196,7 +196,7 @@ impl Service {
         check_cores(path, spec.cores)?;
         spec.ranges.validate().or_else(|(field, reason)| refuse(format!("{path}.ranges.{field}"), reason))?;
         connections::check_server(path, spec)?;
-        if spec.strain.is_some_and(|strain| strain.full == 0) {
+        if spec.slowdown.is_some_and(|strain| strain.saturation == 0) {
             return refuse(format!("{path}.slowdown"), "saturation: at least 1");
         }
         if let Some(scaling) = spec.scaling
@@ -208,11 +208,11 @@ impl Service {
             check_pauses(&format!("{path}.pauses"), pauses)?;
         }
         check_platform(self, name, spec).map_err(|(field, reason)| (format!("{path}.{field}"), reason))?;
-        if let Some(i) = (1..spec.registered.len()).find(|i| spec.registered[*i].0 < spec.registered[i - 1].0)
+        if let Some(i) = (1..spec.discovery.len()).find(|i| spec.discovery[*i].0 < spec.discovery[i - 1].0)
         {
             return refuse(format!("{path}.registered[{i}]"), "times must be in ascending order");
         }
-        for (i, (_, instances)) in spec.registered.iter().enumerate() {
+        for (i, (_, instances)) in spec.discovery.iter().enumerate() {
             if let Some(missing) = instances.iter().find(|instance| **instance >= spec.instances) {
                 let reason = format!("there is no instance {missing}: they are 0 to {}", spec.instances - 1);
                 return refuse(format!("{path}.registered[{i}]"), reason);
@@ -320,9 +320,9 @@ impl Service {
         spec: &ServiceSpec,
         kept: Option<&Connections>,
     ) -> Result<(), Refusal> {
-        if edge.connect.is_none() && kept.is_none() {
+        if edge.connect_timeout.is_none() && kept.is_none() {
             let reason = "required, because closed connections must be reopened";
-            if edge.idle.is_some() {
+            if edge.idle_timeout.is_some() {
                 return refuse(format!("{path}.connect"), format!("{reason}: see `idle_timeout`"));
             }
             if spec.keep_alive.is_some() {
@@ -339,7 +339,7 @@ impl Service {
         edge.balancer
             .validate(spec.nodes())
             .or_else(|(field, reason)| refuse(format!("{path}.balancer.{field}"), reason))?;
-        if edge.balancer.zone_aware && spec.places.is_empty() {
+        if edge.balancer.zone_aware && spec.zones.is_empty() {
             return refuse(
                 format!("{path}.balancer.zone_aware"),
                 format!("\"{}\" has no zones: add `zones: […]` to it, or to `cluster`", edge.to),
@@ -352,7 +352,7 @@ impl Service {
     fn check_balance_by(&self, edge: &Edge, kept: &ConnectionsByCallee) -> Result<(), String> {
         let Some(policy) = &edge.balance_by else { return Ok(()) };
         let autoscale = self.services.get(&edge.to).and_then(|spec| spec.autoscale.as_ref());
-        let reason = if edge.balancer.choose != Default::default() {
+        let reason = if edge.balancer.algorithm != Default::default() {
             "replaces `balancer.algorithm`; set only one of them"
         } else if edge.sidecar.is_some() {
             "the sidecar chooses the instance; set only one of them"
@@ -403,9 +403,9 @@ fn check_cores(path: &str, cores: Option<Cores>) -> Result<(), Refusal> {
 }
 
 fn check_pauses(path: &str, pauses: &Pauses) -> Result<(), Refusal> {
-    pauses.every.validate().or_else(|reason| refuse(format!("{path}.every"), reason))?;
-    pauses.lasts.validate().or_else(|reason| refuse(format!("{path}.lasts"), reason))?;
-    let (Some(every), Some(lasts)) = (pauses.every.mean(), pauses.lasts.mean()) else { return Ok(()) };
+    pauses.interval.validate().or_else(|reason| refuse(format!("{path}.every"), reason))?;
+    pauses.duration.validate().or_else(|reason| refuse(format!("{path}.lasts"), reason))?;
+    let (Some(every), Some(lasts)) = (pauses.interval.mean(), pauses.duration.mean()) else { return Ok(()) };
     if every.saturating_add(lasts) < MIN_PAUSE_CYCLE {
         let reason = format!(
             "interval and duration: {MIN_PAUSE_CYCLE} or more in total, on average, so that time remains for work"

@@ -65,17 +65,17 @@ impl Service {
                 Step::Spread { copies, .. } if !(1..=COPIES_MAX).contains(copies) => {
                     return refuse(format!("{at}.copies"), format!("1 to {COPIES_MAX}, found {copies}"));
                 }
-                Step::All { calls, need } => {
+                Step::All { calls, required } => {
                     for (j, edge) in calls.iter().enumerate() {
                         self.check_edge(&format!("{at}.calls[{j}]"), edge, false, &spec.connections)?;
                     }
-                    if need.is_some_and(|need| need as usize > calls.len()) {
+                    if required.is_some_and(|required| required as usize > calls.len()) {
                         return refuse(format!("{at}.need"), format!("there are only {} calls", calls.len()));
                     }
                 }
-                Step::Spread { call, copies, need } => {
+                Step::Spread { call, copies, required } => {
                     self.check_edge(&format!("{at}.call"), call, false, &spec.connections)?;
-                    if need.is_some_and(|need| need > *copies) {
+                    if required.is_some_and(|required| required > *copies) {
                         return refuse(format!("{at}.need"), format!("there are only {copies} copies"));
                     }
                 }
@@ -94,9 +94,9 @@ impl Service {
                     self.check_steps(spec, &format!("{at}.off"), off)?;
                 }
                 Step::Maybe(_, inner) => self.check_steps(spec, &format!("{at}[1]"), inner)?,
-                Step::Cached { cache, miss, .. } => {
+                Step::Cached { cache, on_miss, .. } => {
                     cache.validate().or_else(|reason| refuse(format!("{at}.cache"), reason))?;
-                    self.check_steps(spec, &format!("{at}.miss"), miss)?;
+                    self.check_steps(spec, &format!("{at}.miss"), on_miss)?;
                 }
                 Step::Apply { .. } | Step::Undo { .. } | Step::Outbox(_) | Step::Lease { .. } => {
                     self.check_transaction_step(spec, &at, step)?;

@@ -36,7 +36,7 @@ fn steps_take_time(steps: &[Step]) -> bool {
         | Step::Hold { steps, .. }
         | Step::Lock { steps, .. } => steps_take_time(steps),
         Step::Saga(stages) => stages.iter().any(|stage| steps_take_time(&stage.steps)),
-        Step::Refresh(inner) | Step::Maybe(_, inner) | Step::Cached { miss: inner, .. } => {
+        Step::Refresh(inner) | Step::Maybe(_, inner) | Step::Cached { on_miss: inner, .. } => {
             steps_take_time(inner)
         }
         Step::Flag { on, off, .. } => steps_take_time(on) && steps_take_time(off),

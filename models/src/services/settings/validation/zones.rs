@@ -13,12 +13,12 @@ impl Service {
             Some(_) => Ok(()),
             None => refuse(path, unknown_name_error("zone", zone, &topology.zone_names())),
         };
-        let mut lists = vec![("users".to_string(), &self.users.places[..])];
+        let mut lists = vec![("users".to_string(), &self.users.zones[..])];
         let path = |kind: &str, name: &str| format!("{kind}[\"{name}\"]");
-        lists.extend(self.services.iter().map(|(name, spec)| (path("services", name), &spec.places[..])));
+        lists.extend(self.services.iter().map(|(name, spec)| (path("services", name), &spec.zones[..])));
         lists.extend(self.proxies.iter().map(|(name, proxy)| (path("proxies", name), proxy.zones())));
-        lists.extend(self.topics.iter().map(|(name, spec)| (path("topics", name), &spec.places[..])));
-        lists.extend(self.stores.iter().map(|(name, spec)| (path("stores", name), &spec.places[..])));
+        lists.extend(self.topics.iter().map(|(name, spec)| (path("topics", name), &spec.zones[..])));
+        lists.extend(self.stores.iter().map(|(name, spec)| (path("stores", name), &spec.zones[..])));
         for (part, zones) in lists {
             for (index, zone) in zones.iter().enumerate() {
                 check(format!("{part}.zones[{index}]"), zone)?;

@@ -83,19 +83,19 @@ impl Balancer {
     /// Ejects the instances whose success rate is far below the mean (Envoy's success rate ejection).
     fn eject_by_success_rate(&mut self, rules: &EjectionRules, rate: &RateOutliers, now: Time) {
         let first = self.compare_at == Time::ZERO;
-        self.compare_at = now + rate.every;
+        self.compare_at = now + rate.interval;
         let has_enough_calls =
-            |seen: &HostState| seen.calls >= rate.least && !first && !seen.ejection.is_ejected(now);
+            |seen: &HostState| seen.calls >= rate.minimum_calls && !first && !seen.ejection.is_ejected(now);
         let share = |seen: &HostState| f64::from(seen.successes) / f64::from(seen.calls.max(1));
         let shares: Vec<f64> = self.hosts.iter().filter(|seen| has_enough_calls(seen)).map(share).collect();
         let count = shares.len().max(1) as f64;
         let mean = shares.iter().sum::<f64>() / count;
         let variance = shares.iter().map(|share| (share - mean) * (share - mean)).sum::<f64>() / count;
-        let min_rate = mean - rate.deviations * libm::sqrt(variance);
+        let min_rate = mean - rate.stdev_factor * libm::sqrt(variance);
         let (mut ejected, all) = (self.ejected(now), self.members().count());
         for seen in &mut self.hosts {
             let is_outlier =
-                shares.len() >= rate.hosts as usize && has_enough_calls(seen) && share(seen) < min_rate;
+                shares.len() >= rate.minimum_hosts as usize && has_enough_calls(seen) && share(seen) < min_rate;
             if is_outlier && rules.may_eject(ejected, all) {
                 seen.eject(rules, now);
                 ejected += 1;

@@ -92,8 +92,8 @@ impl Balancer {
                 successes: 0,
             })
             .collect();
-        let ring = match config.choose {
-            Choice::ConsistentHash { points, .. } => Some(Ring::new(seen.len() as u32, points)),
+        let ring = match config.algorithm {
+            Choice::ConsistentHash { virtual_nodes, .. } => Some(Ring::new(seen.len() as u32, virtual_nodes)),
             _ => None,
         };
         let ejection = config.outlier_detection.map(EjectionRules::from);
@@ -171,7 +171,7 @@ impl Balancer {
             self.connected.filter(|i| self.hosts[*i as usize].is_available(now) && avoid != Some(*i));
         let chosen = if let Some(connected) = connected {
             connected
-        } else if self.all_usable && avoid.is_none() && !self.config.choose.is_by_key() {
+        } else if self.all_usable && avoid.is_none() && !self.config.algorithm.is_by_key() {
             let n = self.hosts.len();
             if n == 0 {
                 return None;
@@ -181,13 +181,13 @@ impl Balancer {
             let mut usable = std::mem::take(&mut self.usable);
             // Removing `avoid` from the candidate list would shift the rotation, so round robin keeps it in the list
             // and skips its turn.
-            let in_turn = self.config.choose == Choice::RoundRobin && self.policy.is_none();
+            let in_turn = self.config.algorithm == Choice::RoundRobin && self.policy.is_none();
             self.collect_usable(&mut usable, avoid.filter(|_| !in_turn), now, c);
             if in_turn && !usable.is_empty() && avoid == Some(usable[(self.turn + 1) % usable.len()]) {
                 self.turn += 1;
             }
             let count = usable.len() as u64;
-            let chosen = match (&self.ring, self.config.choose) {
+            let chosen = match (&self.ring, self.config.algorithm) {
                 _ if usable.is_empty() => None,
                 _ if self.policy.is_some() => self.by_policy(&mut usable, key, now, a),
                 (Some(ring), _) => Some(self.by_ring(ring, &usable, key)),
@@ -270,7 +270,7 @@ impl Balancer {
     fn choose(&mut self, n: usize, at: impl Fn(usize) -> u32, a: u64, b: u64) -> u32 {
         let below = |draw: u64, n: usize| ((u128::from(draw) * n as u128) >> 64) as usize;
         let load = |i: u32| self.hosts[i as usize].in_flight;
-        match self.config.choose {
+        match self.config.algorithm {
             // Key-based algorithms are handled in `pick` and never get here.
             Choice::Random | Choice::ConsistentHash { .. } | Choice::Modulo | Choice::Range { .. } => {
                 at(below(a, n))
@@ -304,7 +304,7 @@ impl Balancer {
     }
 
     fn by_ring(&self, ring: &Ring, usable: &[u32], key: u64) -> u32 {
-        let bound = match self.config.choose {
+        let bound = match self.config.algorithm {
             Choice::ConsistentHash { bound: Some(bound), .. } => {
                 libm::ceil(bound * f64::from(self.total + 1) / usable.len() as f64) as u32
             }
@@ -365,7 +365,7 @@ impl Balancer {
             return false;
         }
         seen.probes_in_a_row += 1;
-        let needed = if ok { check.up_after } else { check.down_after };
+        let needed = if ok { check.healthy_threshold } else { check.unhealthy_threshold };
         if seen.probes_in_a_row < needed {
             return false;
         }

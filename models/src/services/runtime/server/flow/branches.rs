@@ -143,7 +143,7 @@ impl Server {
     /// Queues the steps of an `Async` step as a job without a deadline, unless the queue is full.
     pub(super) fn start_async(&mut self, slot: u32, entry: u16, env: &mut Env<'_, '_>) {
         let idle = env.spec.workers.saturating_sub(self.workers.busy());
-        if env.spec.room.is_some_and(|capacity| self.queue.len() >= capacity.saturating_add(idle)) {
+        if env.spec.queue_capacity.is_some_and(|capacity| self.queue.len() >= capacity.saturating_add(idle)) {
             return env.ctx.mark("async dropped");
         }
         let baggage = self.jobs.get(slot).baggage;

@@ -340,7 +340,7 @@ impl Server {
             .version
             .as_ref()
             .filter(|_| self.lifecycle.runs_new_version())
-            .and_then(|version| version.leak);
+            .and_then(|version| version.requests_until_oom);
         if leak == Some(pod.served) {
             env.ctx.mark("out of memory");
             self.schedule_task(SimDuration::ZERO, KubeletEvent::Kill, env);

@@ -85,7 +85,7 @@ impl Server {
             Check::Worker => Some(NO_OP_ENTRY),
             Check::Route(route) => env.program.entry(Route(Some(intern(route)))),
         };
-        let is_full = env.spec.room.is_some_and(|capacity| self.queue.len() >= capacity)
+        let is_full = env.spec.queue_capacity.is_some_and(|capacity| self.queue.len() >= capacity)
             && self.workers.busy() >= env.spec.workers;
         let Some(entry) = entry.filter(|_| self.accepts() && !is_full) else {
             return self.on_probe_result(kind, round, false, env);

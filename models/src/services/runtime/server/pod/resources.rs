@@ -12,14 +12,14 @@ impl Server {
         let Some(autoscale) = &env.spec.autoscale else { return };
         // Discard the load of the previous process.
         self.take_load(env);
-        self.schedule_task(autoscale.reports, KubeletEvent::Report(process), env);
+        self.schedule_task(autoscale.report_interval, KubeletEvent::Report(process), env);
     }
 
     pub(super) fn report_pod_load(&mut self, process: u32, env: &mut Env<'_, '_>) {
         let scaler = env.endpoints.and_then(|endpoints| endpoints.controller);
         let (Some(autoscale), Some(scaler)) = (&env.spec.autoscale, scaler) else { return };
         self.send_load(scaler, process, env);
-        self.schedule_task(autoscale.reports, KubeletEvent::Report(process), env);
+        self.schedule_task(autoscale.report_interval, KubeletEvent::Report(process), env);
     }
 
     /// Kills the process if it uses more memory than its limit.
