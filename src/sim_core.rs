@@ -43,6 +43,6 @@ pub mod types {
     pub mod describe {
         pub use sim_core::types::describe::Shape;
         #[doc(hidden)] // For the derive macro.
-        pub use sim_core::types::describe::{Description, Member};
+        pub use sim_core::types::describe::{Description, Member, Spelling};
     }
 }

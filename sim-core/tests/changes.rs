@@ -194,13 +194,16 @@ fn changes_of_what_does_not_exist_are_refused() {
         number,
     };
     for (change, path) in [
-        (drop("n9", &to, &kind, 1), "changes[0].from"),
-        (drop(&from, "n0", &kind, 1), "changes[0].to"),
-        (drop(&from, &to, "append", 1), "changes[0].kind"),
-        (drop(&from, &to, &kind, 0), "changes[0].number"),
-        (Change::Reseed { entity: Entity::Fault(0), from: SimDuration::ZERO, seed: 1 }, "changes[0].entity"),
-        (Change::End { fault: 0, at: SimDuration::ZERO }, "changes[0].fault"),
-        (Change::Timeout { node: "c0".into(), at: SimDuration::ZERO }, "changes[0].node"),
+        (drop("n9", &to, &kind, 1), "interventions[0].from"),
+        (drop(&from, "n0", &kind, 1), "interventions[0].to"),
+        (drop(&from, &to, "append", 1), "interventions[0].kind"),
+        (drop(&from, &to, &kind, 0), "interventions[0].number"),
+        (
+            Change::Reseed { entity: Entity::Fault(0), from: SimDuration::ZERO, seed: 1 },
+            "interventions[0].entity",
+        ),
+        (Change::End { fault: 0, at: SimDuration::ZERO }, "interventions[0].fault"),
+        (Change::Timeout { node: "c0".into(), at: SimDuration::ZERO }, "interventions[0].node"),
     ] {
         assert_eq!(world.change(&[change]).expect_err(path).path, path);
     }

@@ -257,8 +257,11 @@ fn guards_hold_back_what_a_client_would_send() {
     };
     let (plain, asked) = attempts(Vec::new());
     let (bounded, _) = attempts(vec![Guard::RetryBudget(BudgetConfig::Tokens { deposit: 0.1, size: 5.0 })]);
-    let breaker =
-        BreakerConfig { opens_when: TripCondition::Consecutive(5), open_for: SimDuration::secs(1), probes: 1 };
+    let breaker = BreakerConfig {
+        opens_when: TripCondition::Consecutive(5),
+        open_for: SimDuration::secs(1),
+        probes: 1,
+    };
     let (broken, _) = attempts(vec![Guard::Breaker(breaker)]);
     assert!(plain > 9 * asked, "ten attempts each: {plain} for {asked}");
     assert!(bounded >= asked && bounded < asked + asked / 5 + 6, "a tenth of retries: {bounded} for {asked}");

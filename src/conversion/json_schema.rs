@@ -6,8 +6,7 @@
 use scenarios::format::presets::PRESETS;
 use scenarios::syntax::data::has_fields;
 use serde_json::{Map, Value, json};
-use sim_core::types::describe::{Description, Member, Shape};
-use sim_core::types::describe_notes::Spelling;
+use sim_core::types::describe::{Description, Member, Shape, Spelling};
 use sim_core::{Describe as _, Load, Rate, SimDuration};
 
 use super::defaults::{self, Step};
@@ -116,7 +115,7 @@ impl Walk<'_> {
         let (mut properties, mut required, mut one_of_names) = (Map::new(), Vec::new(), Vec::new());
         for field in shape.members().iter() {
             let mut schema = self.inside(Step::Field(field.name, shape), field.shape);
-            if let Some(spelling) = field.spelling() {
+            if let Some(spelling) = field.spelling {
                 schema = json!({"anyOf": [schema, self.spelled(spelling, field.shape)]});
             }
             // The fields of a struct have their own defaults.
@@ -126,7 +125,7 @@ impl Walk<'_> {
             add_member(&mut properties, field, schema);
             let names: Vec<Value> = [field.name]
                 .into_iter()
-                .chain(field.aliases())
+                .chain(field.aliases.iter().copied())
                 .map(|name| json!({"required": [name]}))
                 .collect();
             match names.len() {
@@ -180,8 +179,8 @@ impl Walk<'_> {
             add_member(&mut properties, variant, content);
         }
         let bare: Vec<&Member> = variants.iter().filter(may_be_bare).collect();
-        forms.extend(names(bare.iter().map(|variant| (variant.name.to_string(), variant.text))));
-        let aliases: Vec<&str> = bare.iter().flat_map(|variant| variant.aliases()).collect();
+        forms.extend(names(bare.iter().map(|variant| (variant.name.to_string(), variant.documentation()))));
+        let aliases: Vec<&str> = bare.iter().flat_map(|variant| variant.aliases).copied().collect();
         if !aliases.is_empty() {
             // In a list, yaml-language-server offers only the last `enum`, even one marked `doNotSuggest`.
             forms.push(json!({"type": "string", "pattern": format!("^({})$", aliases.join("|").replace('.', "[.]"))}));
@@ -195,8 +194,7 @@ impl Walk<'_> {
         }
         let mut schema = if forms.len() == 1 { forms.remove(0) } else { json!({"anyOf": forms}) };
         // Without these, an editor offers only the bare names after `field: `.
-        let snippet =
-            |own: &Member| json!({"label": own.name, "description": own.text, "body": {own.name: "$1"}});
+        let snippet = |own: &Member| json!({"label": own.name, "description": own.documentation(), "body": {own.name: "$1"}});
         if bare.len() < variants.len() {
             schema["defaultSnippets"] =
                 variants.iter().filter(|own| !may_be_bare(own)).map(snippet).collect();
@@ -211,8 +209,7 @@ impl Walk<'_> {
             *traffic = json!({"anyOf": [one, {"type": "array", "items": one}]});
         }
         if let Some(fault) = root.pointer_mut("/properties/faults/items") {
-            *fault =
-                json!({"anyOf": [fault, names(PRESETS.iter().map(|preset| (preset.word(), preset.about)))]});
+            *fault = json!({"anyOf": [fault, names(PRESETS.iter().map(|preset| (preset.word(), preset.about.into())))]});
         }
         if let Some(zones) = root.pointer_mut("/properties/zones/type") {
             *zones = json!(["array", "integer"]);
@@ -226,19 +223,20 @@ impl Walk<'_> {
 
 /// Adds a field or a variant. Editors accept its aliases, but do not offer them.
 fn add_member(properties: &mut Map<String, Value>, member: &Member, mut schema: Value) {
-    if !member.text.is_empty() {
-        schema["description"] = json!(member.text);
+    let documentation = member.documentation();
+    if !documentation.is_empty() {
+        schema["description"] = json!(documentation);
     }
     properties.insert(member.name.into(), schema.clone());
     schema["doNotSuggest"] = json!(true);
-    for alias in member.aliases() {
+    for &alias in member.aliases {
         properties.entry(alias).or_insert_with(|| schema.clone());
     }
 }
 
 /// Returns the schema of one of some names, each with its description.
-fn names(all: impl Iterator<Item = (String, &'static str)>) -> Option<Value> {
-    let (names, texts): (Vec<String>, Vec<&str>) = all.unzip();
+fn names(all: impl Iterator<Item = (String, String)>) -> Option<Value> {
+    let (names, texts): (Vec<String>, Vec<String>) = all.unzip();
     (!names.is_empty()).then(|| json!({"type": "string", "enum": names, "enumDescriptions": texts}))
 }
 

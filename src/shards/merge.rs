@@ -66,7 +66,7 @@ pub fn merge_stopped(whole: &Manifest, dirs: &[PathBuf]) -> Result<Merged, Scena
         parts.insert(part, Shard { dir: dir.clone(), manifest: whole.clone(), lines });
     }
     let mut collector = RunCollector { parts: &parts, lines: Vec::new(), require_all: false };
-    let found = merge_exploration(&whole.job, &recipe, &mut collector)?;
+    let found = merge_exploration(whole, &recipe, &mut collector)?;
     Ok(Merged { found, log: RUNS, lines: collector.lines, recipe })
 }
 
@@ -130,8 +130,8 @@ pub fn merge(dirs: &[PathBuf]) -> Result<Merged, ScenarioError> {
     let found = match (&first.job.comparison, &first.job.sweep) {
         (Some(comparison), _) => merge_comparison(first, comparison, &mut collector)?,
         (None, Some(spec)) => merge_sweep(&first.job, spec, &mut collector)?,
-        (None, None) if first.job.hunt => merge_hunt(&first.job, &recipe, &mut collector)?,
-        (None, None) => merge_exploration(&first.job, &recipe, &mut collector)?,
+        (None, None) if first.job.hunt => merge_hunt(first, &recipe, &mut collector)?,
+        (None, None) => merge_exploration(first, &recipe, &mut collector)?,
     };
     Ok(Merged { found, log: log_of(&first.job), lines: collector.lines, recipe })
 }
@@ -252,8 +252,13 @@ impl RunCollector<'_> {
 
 /// Loads the single scenario of an exploration or hunt. Prefers the copy saved with the shards, since the original file
 /// may have moved.
-fn load_job_scenario(job: &Job, recipe: &RunManifest) -> Result<ValidScenario, ScenarioError> {
+fn load_job_scenario(manifest: &Manifest, recipe: &RunManifest) -> Result<ValidScenario, ScenarioError> {
+    let job = &manifest.job;
     let kept = recipe.scenario(job.hashes.first().map_or("", String::as_str));
+    // Another build may hash the same scenario differently, so only the saved copy is known to be the right one.
+    if manifest.version != build() {
+        return kept;
+    }
     let name = job.scenarios.first().cloned().unwrap_or_default();
     let loaded = kept.or_else(|_| load(&name, &job.overrides))?;
     check_hashes(&job.scenarios, &[&loaded.hash], &job.hashes)?;
@@ -261,11 +266,12 @@ fn load_job_scenario(job: &Job, recipe: &RunManifest) -> Result<ValidScenario, S
 }
 
 fn merge_exploration(
-    job: &Job,
+    manifest: &Manifest,
     recipe: &RunManifest,
     collector: &mut RunCollector,
 ) -> Result<MergedResult, ScenarioError> {
-    let loaded = load_job_scenario(job, recipe)?;
+    let job = &manifest.job;
+    let loaded = load_job_scenario(manifest, recipe)?;
     let seeds = |part| Seeds::of(part, job.seeds.start, job.seeds.clone());
     let mut runs = collector.runs::<LoggedRun>(&job.hashes, seeds)?;
     runs.sort_by_key(|(key, _)| *key);
@@ -274,11 +280,12 @@ fn merge_exploration(
 }
 
 fn merge_hunt(
-    job: &Job,
+    manifest: &Manifest,
     recipe: &RunManifest,
     collector: &mut RunCollector,
 ) -> Result<MergedResult, ScenarioError> {
-    let loaded = load_job_scenario(job, recipe)?;
+    let job = &manifest.job;
+    let loaded = load_job_scenario(manifest, recipe)?;
     // The log has one line per hunt, keyed by its first seed.
     let seeds = |part| {
         let first = seeds_of(part, &job.seeds).start;

@@ -97,8 +97,7 @@ fn assert_checks_agree(lengths: impl RangeBounds<u64>) {
     for member in members.iter() {
         let is_member = |check: &CheckSpec| {
             let value = json!(check);
-            let mut names = member.aliases().chain([member.name]);
-            names.any(|name| value == name || value.get(name).is_some())
+            value == member.name || value.get(member.name).is_some()
         };
         let users = library().iter().filter(|(_, scenario)| scenario.all_checks().any(is_member));
         match users.map(|(name, _)| (events(name), *name)).min() {

@@ -31,7 +31,7 @@ fn a_shrunk_run_is_a_scenario_for_every_command() {
 fn a_change_that_no_longer_applies_says_so() {
     let change = "changes=[Drop(from: \"n0\", to: \"n1\", kind: \"append\", number: 900000)]";
     let run = squall(&["run", "raft/healthy", "--set", change, "--set", "run.duration=1s"]);
-    let expected = "changes[0] did not apply: n0 sent n1 fewer than 900000 \"append\" messages";
+    let expected = "interventions[0] did not apply: n0 sent n1 fewer than 900000 \"append\" messages";
     assert!(err(&run).contains(expected), "{}", err(&run));
     let wrong = squall(&["run", "raft/healthy", "--set", &change.replace("append", "apend")]);
     assert_eq!(code(&wrong), 2);

@@ -126,19 +126,8 @@ impl System {
             tagged => tagged.as_object().and_then(|map| map.keys().next().cloned()).expect("a variant"),
         };
         let verdicts = outcome.checks.iter().map(|result| result.verdict.clone());
-        let verdicts = loaded.scenario.all_checks().map(name).map(preferred).zip(verdicts).collect();
+        let verdicts = loaded.scenario.all_checks().map(name).zip(verdicts).collect();
         (outcome, verdicts)
-    }
-}
-
-/// Returns the name that the manual prefers to a released one.
-fn preferred(name: String) -> String {
-    match name.as_str() {
-        "Fresh" => "NoStaleReads".into(),
-        "Agrees" => "ReplicasConverge".into(),
-        "Updates" => "NoLostUpdates".into(),
-        "Steady" => "StableLeader".into(),
-        _ => name,
     }
 }
 

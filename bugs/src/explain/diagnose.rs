@@ -232,8 +232,11 @@ fn fault_lines(
     let faults = scenario.faults.iter().enumerate().map(|(index, line)| {
         names.own(index).unwrap_or_else(|| format!("faults[{index}] {}", line.fault.name()))
     });
-    let changes =
-        scenario.interventions.iter().enumerate().map(|(index, change)| format!("changes[{index}] {change}"));
+    let changes = scenario
+        .interventions
+        .iter()
+        .enumerate()
+        .map(|(index, change)| format!("interventions[{index}] {change}"));
     let test = |(line, label)| {
         let mut without = scenario.clone();
         remove_line(&mut without, line);

@@ -269,7 +269,11 @@ impl Planner {
             trial.add_fault(chaos.fault(rng));
         }
         if !follows_up {
-            trial.scenario.interventions.push(Change::Reseed { entity: Entity::All, from, seed: rng.bits() >> 32 });
+            trial.scenario.interventions.push(Change::Reseed {
+                entity: Entity::All,
+                from,
+                seed: rng.bits() >> 32,
+            });
         }
         trial
     }

@@ -3,10 +3,9 @@
 use scenarios::format::schema::Scenario;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::knobs::{Knobs, interned, is_set};
-use scenarios::syntax::standard_text;
 use serde::Serialize;
 use sim_core::faults::{PlannedFault, Trigger};
-use sim_core::{Describe, Distribution, SimDuration};
+use sim_core::{Distribution, SimDuration};
 
 use super::faults::stretch::STRETCH_MAX;
 use super::load::is_timed;
@@ -115,10 +114,10 @@ trait Value {
     fn text(&self) -> String;
 }
 
-impl<T: Serialize + Describe> Value for T {
+impl<T: Serialize> Value for T {
     fn text(&self) -> String {
         let one_line = ron::ser::PrettyConfig::new().depth_limit(0);
-        standard_text(&ron::ser::to_string_pretty(self, one_line).unwrap_or_default(), T::SHAPE)
+        ron::ser::to_string_pretty(self, one_line).unwrap_or_default()
     }
 }
 
@@ -142,16 +141,16 @@ fn differences<'a>(
         let path = |field| interned(format!("clients[{index}].{field}"));
         compare!(path("count"), base, run, count);
         compare!(path("load"), base, run, load);
-        compare!(path("workload.keys"), base, run, mix.keys);
-        compare!(path("workload.operations"), base, run, mix.operations);
+        compare!(path("workload.keys"), base, run, workload.keys);
+        compare!(path("workload.operations"), base, run, workload.operations);
         compare!(path("routing"), base, run, routing);
         compare!(path("start"), base, run, start);
         compare!(path("stop"), base, run, stop);
     }
     compare!(MAX_DELAY, base, run, runtime.max_delay);
     compare!(DURATION, base, run, run.duration);
-    compare!("run.recovery", base, run, run.settle);
-    compare!("run.quiet_period", base, run, run.calm);
+    compare!("run.recovery", base, run, run.recovery);
+    compare!("run.quiet_period", base, run, run.quiet_period);
     compare!("run.drain", base, run, run.drain);
     compare!("run.stop", base, run, run.stop);
     all
@@ -175,7 +174,7 @@ pub(super) fn turned(knobs: &Knobs, run: &Scenario) -> impl Iterator<Item = Chan
 }
 
 /// Returns the settings that differ between `base` and `run`. Assumes that strategies only append to `clients`,
-/// `faults` and `changes`.
+/// `faults` and `interventions`.
 pub(super) fn changed(base: &Scenario, run: &Scenario) -> Vec<Changed> {
     let mut all: Vec<_> = turned(&Knobs::of(base, &[]).unwrap_or_default(), run).collect();
     for (setting, from, to) in differences(base, run) {
@@ -188,6 +187,8 @@ pub(super) fn changed(base: &Scenario, run: &Scenario) -> Vec<Changed> {
     }
     all.extend(run.clients.iter().skip(base.clients.len()).map(|group| added(CLIENTS, group.text())));
     all.extend(run.faults.iter().skip(base.faults.len()).map(|fault| added(FAULTS, fault.text())));
-    all.extend(run.interventions.iter().skip(base.interventions.len()).map(|change| added(CHANGES, change.text())));
+    all.extend(
+        run.interventions.iter().skip(base.interventions.len()).map(|change| added(CHANGES, change.text())),
+    );
     all
 }

@@ -91,7 +91,8 @@ pub(super) fn roam(scenario: &mut Scenario, fixed: &Fixed) {
 pub(super) fn add_readers(scenario: &mut Scenario, fixed: &Fixed) {
     let is_read = |(kind, weight): &(OperationKind, f64)| *kind == OperationKind::Read && *weight > 0.0;
     let [group] = scenario.clients.as_slice() else { return };
-    let is_mixed = group.workload.operations.iter().any(is_read) && !group.workload.operations.iter().all(is_read);
+    let is_mixed =
+        group.workload.operations.iter().any(is_read) && !group.workload.operations.iter().all(is_read);
     let is_set =
         ["count", "load", "workload.operations"].iter().any(|field| fixed.has_client_field(0, field));
     // A single client may be the only one that the system allows.

@@ -75,7 +75,8 @@ impl Measure {
         let operations = if self.counts_operations { operations } else { 0 };
         // The record counts a message that an intervention drops or duplicates as a fault too.
         let is_counted = |change: &&Change| matches!(change, Change::Drop { .. } | Change::Duplicate { .. });
-        let messages = messages.saturating_sub(scenario.interventions.iter().filter(is_counted).count() as u64);
+        let messages =
+            messages.saturating_sub(scenario.interventions.iter().filter(is_counted).count() as u64);
         let entries = operations as u64 + faults as u64 + messages;
         (u64::from(nodes) + entries + self.excess_epochs(outcome), events)
     }

@@ -200,7 +200,8 @@ fn only_needed_mix(group: &mut ClientConfig) {
         group.workload.operations = asks;
     }
     if group.workload.keys > 0 {
-        group.workload.keys = steps.iter().filter_map(|step| step.key).max().map_or(group.workload.keys, |key| key + 1);
+        group.workload.keys =
+            steps.iter().filter_map(|step| step.key).max().map_or(group.workload.keys, |key| key + 1);
     }
 }
 

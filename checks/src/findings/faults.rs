@@ -89,7 +89,9 @@ fn sides(record: &Record, index: usize) -> Option<&[Vec<Peer>]> {
 
 /// Returns the ends and the name of the link, if a partition blocks all messages of one link and no others.
 fn single_link(record: &Record, index: usize) -> Option<([Peer; 2], String)> {
-    let Fault::Partition { clients: false, share, message_kind: None, .. } = record.faults[index].planned()? else {
+    let Fault::Partition { clients: false, share, message_kind: None, .. } =
+        record.faults[index].planned()?
+    else {
         return None;
     };
     let ends: [Peer; 2] = sides(record, index)?.concat().try_into().ok()?;

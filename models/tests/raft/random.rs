@@ -68,7 +68,11 @@ fn line(at_ms: u64, action: Action) -> Admin {
 fn grow_and_shrink(seed: u64) -> Config {
     let raft = Raft {
         voters: Some(3),
-        membership_change: if seed.is_multiple_of(2) { MembershipChange::Single } else { MembershipChange::Joint },
+        membership_change: if seed.is_multiple_of(2) {
+            MembershipChange::Single
+        } else {
+            MembershipChange::Joint
+        },
         pre_vote: !seed.is_multiple_of(3),
         // Without leader stickiness, removed servers disrupt the cluster forever (dissertation §4.2.3).
         leader_stickiness: true,
@@ -158,7 +162,8 @@ fn wrong_reads_and_lost_sessions_are_found() {
     assert!(found(40, scenario) > 3);
     let forgetful = |seed| {
         let mut config = cluster(Raft { sessions: false, ..Raft::default() }, 3, seed, chaos());
-        config.clients[0].workload.operations = vec![(OperationKind::Append, 1.0), (OperationKind::Read, 1.0)];
+        config.clients[0].workload.operations =
+            vec![(OperationKind::Append, 1.0), (OperationKind::Read, 1.0)];
         // Many keys keep the lists short. Shrinking the witness of a long list takes seconds.
         config.clients[0].workload.keys = 50;
         config

@@ -154,7 +154,8 @@ impl ClientRules for Servers {
                 };
                 return Err((format!("clients[{index}].workload.operations"), reason));
             }
-            if matches!(self.workload, ServerWorkload::Set | ServerWorkload::Bank) && group.workload.keys > 0 {
+            if matches!(self.workload, ServerWorkload::Set | ServerWorkload::Bank) && group.workload.keys > 0
+            {
                 let reason = format!("the workload {:?} has one object; use `keys: 0`", self.workload);
                 return Err((format!("clients[{index}].workload.keys"), reason));
             }

@@ -100,7 +100,9 @@ fn is_among(peer: Peer, size: usize) -> bool {
 
 /// Returns the groups of a partition that stops all messages between them, and none of clients.
 fn whole_partition<'r>(record: &'r Record, index: usize, fault: &Injection) -> Option<&'r [Vec<Peer>]> {
-    let Some(Fault::Partition { share: Ratio::ONE, message_kind: None, clients: false, .. }) = fault.planned() else {
+    let Some(Fault::Partition { share: Ratio::ONE, message_kind: None, clients: false, .. }) =
+        fault.planned()
+    else {
         return None;
     };
     let groups = &record.parted.iter().rfind(|parted| parted.fault == index)?.groups;

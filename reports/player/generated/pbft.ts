@@ -28,12 +28,12 @@ replica: number,
 /**
  * The way in which the replica misbehaves.
  */
-lie: Lie, };
+behavior: ByzantineBehavior, };
 
 /**
  * A Byzantine behaviour. In all other respects, the replica follows the protocol.
  */
-export type Lie = "Silence" | "WrongAnswers" | "Equivocation";
+export type ByzantineBehavior = "Silence" | "WrongAnswers" | "Equivocation";
 
 /**
  * A request of the client, with the replies so far.

@@ -49,18 +49,25 @@ fn product_setting(name: &str) -> Option<String> {
     let quotes = |text: &str| ["`", "=", " ="].iter().any(|end| text.contains(&format!("`{name}{end}")));
     let mut found = IndexSet::new();
     for own in types::types_in(&[FILE_SHAPE]).iter().filter(|own| !types::is_model_enum(own)) {
-        let gaps = own.gaps().filter(|gap| quotes(gap));
+        let gaps = gaps(own).filter(|gap| quotes(gap));
         found.extend(gaps.map(|gap| format!("not modeled in {}: {gap}", own.name)));
         for member in own.members.iter() {
             let fields = types::variant_fields(member).iter().map(|field| (field, member.name));
             for (meant, owner) in fields.chain([(member, own.name)]) {
-                if quotes(meant.text) || normalize(meant.name) == normalize(name) {
-                    found.insert(format!("{} of {owner}: {}", meant.name, meant.text));
+                let text = meant.documentation();
+                if quotes(&text) || normalize(meant.name) == normalize(name) {
+                    found.insert(format!("{} of {owner}: {text}", meant.name));
                 }
             }
         }
     }
     (!found.is_empty()).then(|| Vec::from_iter(found).join("\n\n"))
+}
+
+/// Returns the items of the list "Not modeled:" in a preset's comment.
+fn gaps(preset: &Description) -> impl Iterator<Item = &'static str> {
+    let (_, list) = preset.text.split_once("Not modeled:\n").unwrap_or_default();
+    list.lines().map_while(|line| line.strip_prefix("- "))
 }
 
 /// Handles a name that nothing has. Lists the scenarios and settings that mention it, or else returns the `near` names
@@ -120,9 +127,7 @@ fn explain_thing(name: &str) -> Result<String, Vec<String>> {
     let is_path = !typed.is_empty();
     typed.extend(variants_named(&types, name));
     if models().iter().all(|model| model.name != name) {
-        typed.extend(
-            types.iter().filter(|item| item.name == name || item.alias() == Some(name)).map(describe),
-        );
+        typed.extend(types.iter().filter(|item| item.is_named(name)).map(describe));
     }
     // A product may have a setting and a value of the same name, such as `timeout`.
     if typed.is_empty() || !is_path && name.starts_with(char::is_lowercase) {
@@ -140,7 +145,7 @@ fn explain_thing(name: &str) -> Result<String, Vec<String>> {
     // Results name a check by its alias in lower case, so look up aliases too.
     let checks = CheckSpec::SHAPE.members();
     if let Some(check) =
-        checks.iter().find(|check| check.aliases().any(|alias| normalize(alias) == normalize(name)))
+        checks.iter().find(|check| check.aliases.iter().any(|alias| normalize(alias) == normalize(name)))
     {
         return explain_thing(check.name);
     }
@@ -247,7 +252,7 @@ fn is_spelt(field: &Member, name: &str) -> bool {
     if !is_foreign || name.starts_with(char::is_uppercase) && !name.contains(['.', '-']) {
         return field.is_named(name) || field.text.starts_with(&quoted);
     }
-    let mut names = field.aliases().chain([field.name]);
+    let mut names = field.aliases.iter().chain([&field.name]);
     names.any(|own| normalize(own) == normalize(name)) || field.text.contains(&quoted)
 }
 

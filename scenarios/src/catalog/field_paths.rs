@@ -9,11 +9,11 @@ use sim_core::{Describe as _, Distribution};
 
 use crate::catalog::first_sentence;
 use crate::format::error::ScenarioError;
-use crate::format::schema::Scenario;
+use crate::format::schema::{FILE_SHAPE, Scenario};
 use crate::format::short_forms::{self, ShortField};
 use crate::format::validated::ValidScenario;
 use crate::syntax::write::tree;
-use crate::syntax::{Document, Kind, Name, Node, distributions, keyed, nearest, standard_path};
+use crate::syntax::{Document, Kind, Name, Node, distributions, keyed, nearest, without_aliases};
 
 /// A field of a scenario.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
@@ -113,7 +113,7 @@ pub fn of_any(prefix: &str) -> Vec<FieldPath> {
 /// `faults[0].duration`.
 #[must_use]
 pub fn standard(path: &str) -> String {
-    standard_path(path, None, Scenario::SHAPE)
+    without_aliases(path, FILE_SHAPE)
 }
 
 /// Maximum nesting depth of the paths listed from the schema alone.

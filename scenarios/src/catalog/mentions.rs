@@ -39,11 +39,13 @@ pub(super) fn in_settings(phrase: &str) -> Vec<Item> {
     };
     let mut all = Vec::new();
     for own in types::types_in(&[FILE_SHAPE]).iter().filter(|own| !types::is_model_enum(own)) {
-        all.extend(found(own.name, own.text));
+        all.extend(found(own.name, &own.documentation()));
         for member in own.members.iter() {
             let name = if own.is_enum { member.name } else { own.name };
-            all.extend(found(name, member.text));
-            all.extend(types::variant_fields(member).iter().filter_map(|field| found(name, field.text)));
+            all.extend(found(name, &member.documentation()));
+            all.extend(
+                types::variant_fields(member).iter().filter_map(|field| found(name, &field.documentation())),
+            );
         }
     }
     let mut named = BTreeSet::new();

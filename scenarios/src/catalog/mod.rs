@@ -3,8 +3,6 @@
 //! Each description has a single source elsewhere: doc comments for fields, faults and checks, header comments for
 //! library files, the table of metrics, and `glossary/terms.ron` for the terms of the field.
 
-#[cfg(test)]
-mod alias_tests;
 pub mod explain;
 pub mod field_paths;
 mod glossary;
@@ -27,7 +25,7 @@ use crate::format::schema::registry::{self, Entry};
 use crate::format::schema::{CheckSpec, FILE_SHAPE};
 pub use explain::explain;
 pub use glossary::{GLOSSARY, Term, glossary_page, terms_named};
-pub use types::{model_suffix, types_in};
+pub use types::{is_one_type, model_suffix, types_in};
 
 /// A named entry of the catalogue.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -70,8 +70,7 @@ fn settings_of_a_model_are_its_own() {
 #[test]
 fn faults_are_those_of_the_engine() {
     let ours: Vec<String> = list(Kind::Faults).into_iter().map(|item| item.name).collect();
-    let standard = |(name, _): &(&str, &str)| Fault::SHAPE.member(name).expect("a variant").name;
-    let theirs: Vec<&str> = FaultKind::CATALOGUE.iter().map(standard).collect();
+    let theirs: Vec<&str> = FaultKind::CATALOGUE.iter().map(|(name, _)| *name).collect();
     assert!(ours.starts_with(&theirs.iter().map(ToString::to_string).collect::<Vec<_>>()), "{ours:?}");
 }
 

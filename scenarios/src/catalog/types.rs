@@ -36,7 +36,7 @@ fn collect_types(shape: Shape, found: &mut Vec<Description>) {
 
 /// Returns whether two descriptions are of one type. A model's settings begin with its count of nodes, which they lack
 /// inside a service graph.
-pub(super) fn is_one_type(a: &Description, b: &Description) -> bool {
+pub fn is_one_type(a: &Description, b: &Description) -> bool {
     let mut pairs = a.members.iter().rev().zip(b.members.iter().rev());
     (a.name, a.text) == (b.name, b.text) && pairs.all(|(a, b)| a.name == b.name)
 }
@@ -99,12 +99,12 @@ pub(super) fn sentence(text: &str) -> String {
 /// Formats a field on one line: `name`, type, whether it is required, and documentation.
 pub(super) fn field_line(name: &str, field: &Member) -> String {
     let optional = if field.is_optional() { "may be left out" } else { "required" };
-    format!("field {name} ({}, {optional}): {}", field.shape, field.text)
+    format!("field {name} ({}, {optional}): {}", field.shape, field.documentation())
 }
 
 /// Formats a type's name and documentation, followed by its members.
 pub(super) fn describe(ty: &Description) -> String {
-    let mut text = format!("{}{}: {}", ty.name, model_suffix(ty), ty.text);
+    let mut text = format!("{}{}: {}", ty.name, model_suffix(ty), ty.documentation());
     for member in ty.members.iter() {
         text.push_str(&format!("\n  {}", describe_member(member, ty.is_enum).replace('\n', "\n  ")));
     }
@@ -117,7 +117,7 @@ pub(super) fn describe_member(member: &Member, is_variant: bool) -> String {
         of if of.is_empty() => of,
         of => format!("({of})"),
     };
-    let mut text = format!("{}{of} — {}", member.name, sentence(member.text));
+    let mut text = format!("{}{of} — {}", member.name, sentence(&member.documentation()));
     for field in variant_fields(member) {
         text.push_str(&format!("\n  {}", describe_member(field, false)));
     }

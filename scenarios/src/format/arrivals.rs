@@ -207,7 +207,7 @@ mod tests {
         }
         for (layout, serialize) in [
             (Layout::Compact, Scenario::hashed_text as fn(&Scenario) -> String),
-            (Layout::Pretty, Scenario::standard_text),
+            (Layout::Pretty, Scenario::serialized),
         ] {
             assert_eq!(serialize_apart(&scenario, layout, serialize), serialize(&scenario));
         }

@@ -49,8 +49,7 @@ struct Envelope {
 }
 
 /// Schema of the part of a capsule whose field and variant names can have aliases.
-const SHAPE: Shape =
-    Shape::Fields(&[Member { name: "scenario", text: "", shape: Scenario::SHAPE, has_default: false }]);
+const SHAPE: Shape = Shape::Fields(&[Member::new("scenario", "", Scenario::SHAPE)]);
 
 /// The text that starts each capsule in a file.
 const HEADER: &str = "Capsule(";

@@ -1,7 +1,7 @@
 //! Parses and validates scenario text. A scenario that loads successfully can always be run.
 
 use sim_core::env::fingerprint::content_hash;
-use sim_core::{Describe as _, Ratio, Routing};
+use sim_core::{Ratio, Routing};
 
 use crate::format::arrivals::{Arrivals, Layout, has_many_times, serialize_apart};
 use crate::format::error::ScenarioError;
@@ -12,7 +12,7 @@ use crate::format::teaching::{self, scenario_document, with_teaching_of};
 use crate::format::warnings::{self, Warning};
 use crate::format::{presets, short_forms, world_config};
 use crate::syntax::comment::marked;
-use crate::syntax::{Diagnostic, Document, Source, brief, is_data, standard_text, with_former_names};
+use crate::syntax::{Diagnostic, Document, Source, brief, is_data};
 
 /// A parsed and validated scenario, ready to run.
 #[derive(Clone, Debug)]
@@ -98,7 +98,7 @@ impl ValidScenario {
             written.is_none_or(|written| behaviour_hash(written) != behaviour_hash(scenario.clone()))
         });
         let changed = differs && !overrides.iter().any(states);
-        let skipped = if differs { drop_shows(&mut scenario) } else { None };
+        let skipped = if differs { drop_demonstrated(&mut scenario) } else { None };
         let translated =
             is_data(text, name).then(|| Document::parse(text, name, FILE_SHAPE, &[])).transpose()?;
         let text = &*translated.as_ref().map_or(text.into(), Document::to_ron);
@@ -224,8 +224,8 @@ fn behaviour_hash(mut scenario: Scenario) -> String {
     scenario.hash()
 }
 
-/// Removes the `shows` checks, which apply only to the unmodified scenario. Returns a note that lists them, if any.
-fn drop_shows(scenario: &mut Scenario) -> Option<String> {
+/// Removes the `demonstrates` checks, which apply only to the unmodified scenario. Returns a note that lists them, if any.
+fn drop_demonstrated(scenario: &mut Scenario) -> Option<String> {
     let names: Vec<String> = std::mem::take(&mut scenario.demonstrates).iter().map(CheckSpec::name).collect();
     (!names.is_empty()).then(|| {
         format!(
@@ -274,7 +274,7 @@ fn read(
     arrivals.iter().for_each(|arrivals| arrivals.insert_into(&mut scenario));
     fit_cluster(&mut scenario, name, text, overrides);
     if overrides.iter().any(|line| line.trim_start().starts_with("checks")) {
-        // A check added by an override replaces the `shows` check with the same name.
+        // A check added by an override replaces the `demonstrates` check with the same name.
         let names: Vec<String> = scenario.checks.iter().map(CheckSpec::name).collect();
         scenario.demonstrates.retain(|check| !names.contains(&check.name()));
     }
@@ -393,21 +393,16 @@ impl Scenario {
     /// Serializes the scenario as RON, including fields with default values.
     #[must_use]
     pub fn to_text(&self) -> String {
-        serialize_apart(self, Layout::Pretty, Scenario::standard_text)
-    }
-
-    /// Returns the scenario as RON with the standard field names.
-    pub(super) fn standard_text(&self) -> String {
-        standard_text(&self.serialized(), Scenario::SHAPE)
+        serialize_apart(self, Layout::Pretty, Scenario::serialized)
     }
 
     /// Returns the scenario as the compact RON from which its hash is computed.
     pub(super) fn hashed_text(&self) -> String {
-        with_former_names(&ron::ser::to_string(erased(self)).unwrap_or_default())
+        ron::ser::to_string(erased(self)).unwrap_or_default()
     }
 
-    /// Returns the scenario as RON with serde's field names, some of which are aliases of the standard names.
-    fn serialized(&self) -> String {
+    /// Returns the scenario as indented RON.
+    pub(super) fn serialized(&self) -> String {
         let style = ron::ser::PrettyConfig::new().indentor("    ");
         // Serialization cannot fail: a scenario has no unusual map keys and no byte strings.
         ron::ser::to_string_pretty(erased(self), style).unwrap_or_default()
@@ -416,8 +411,7 @@ impl Scenario {
     /// Serializes the scenario as RON, omitting fields with default values.
     #[must_use]
     pub fn to_brief_text(&self) -> String {
-        let text =
-            |scenario: &Scenario| standard_text(&brief(scenario, Scenario::serialized), Scenario::SHAPE);
+        let text = |scenario: &Scenario| brief(scenario, Scenario::serialized);
         // `brief` reads the whole scenario back for every field.
         if has_many_times(self) { serialize_apart(self, Layout::Pretty, text) } else { text(self) }
     }
@@ -429,7 +423,7 @@ impl Scenario {
     }
 
     /// Returns a hash of the scenario's contents. Ignores tags, which only affect listings, and whether a check is
-    /// under `checks` or `shows`.
+    /// under `checks` or `demonstrates`.
     #[must_use]
     pub fn hash(&self) -> String {
         let is_plain = self.tags.is_empty() && self.demonstrates.is_empty();

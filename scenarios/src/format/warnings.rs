@@ -9,7 +9,6 @@ use sim_core::{Describe as _, LinkConfig, Ratio, Target};
 
 use crate::format::schema::{NetworkSpec, Scenario, plain_link};
 use crate::format::unsupported_calls::unsupported;
-use crate::syntax::standard_path;
 
 pub(crate) const BOOTS_AT_ONCE: &str =
     "this model boots at once after a Restart; Crash(KeepAll) keeps a node down";
@@ -51,8 +50,8 @@ pub fn of(scenario: &Scenario) -> Vec<Warning> {
         None => Vec::from_iter(model.doubtful().map(|(field, reason)| (field.to_string(), reason))),
     };
     for (field, reason) in of_model {
-        let path = format!("model.{}.{field}", scenario.model.name());
-        found.push(Warning::Doubtful { setting: standard_path(&path, None, Scenario::SHAPE), reason });
+        let setting = format!("model.{}.{field}", scenario.model.name());
+        found.push(Warning::Doubtful { setting, reason });
     }
     if let Some(reason) = scenario.model.external().and_then(|model| model.unrepeatable()) {
         found.push(Warning::WallClock { reason: reason.to_string() });

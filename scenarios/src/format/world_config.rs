@@ -187,10 +187,12 @@ fn validate_message_kinds(scenario: &Scenario, sent: &[&str]) -> Result<(), Inva
     }
     let of_links = links.into_iter().flat_map(|(path, link)| {
         let kinds = link.latency_by_kind.iter().enumerate();
-        kinds.map(move |(i, (kind, _))| (format!("{path}.kinds[{i}]"), kind))
+        kinds.map(move |(i, (kind, _))| (format!("{path}.latency_by_kind[{i}]"), kind))
     });
     let of_partitions = scenario.faults.iter().enumerate().filter_map(|(i, line)| match &line.fault {
-        Fault::Partition { message_kind, .. } => Some((format!("faults[{i}].fault.Partition.only"), message_kind.as_ref()?)),
+        Fault::Partition { message_kind, .. } => {
+            Some((format!("faults[{i}].fault.Partition.message_kind"), message_kind.as_ref()?))
+        }
         _ => None,
     });
     for (path, kind) in of_links.chain(of_partitions) {
@@ -224,7 +226,7 @@ fn validate_changes(
     let names = names();
     for (index, change) in scenario.interventions.iter().enumerate() {
         change.validate(&names, sent, &ids).map_err(|(field, message, names)| {
-            let path = format!("changes[{index}].{field}");
+            let path = format!("interventions[{index}].{field}");
             InvalidSetting { error: ConfigError { path, message }, names }
         })?;
     }
@@ -241,7 +243,7 @@ fn validate_levels(scenario: &Scenario, model: &dyn AnyModel) -> Result<(), Inva
             Err("this model does not support consistency levels; remove `consistency`".to_string())
         };
         known.map_err(|message| {
-            let error = ConfigError { path: format!("clients[{i}].levels"), message };
+            let error = ConfigError { path: format!("clients[{i}].consistency"), message };
             InvalidSetting { error, names: Vec::new() }
         })?;
     }
@@ -479,7 +481,8 @@ fn validate_checks(scenario: &Scenario) -> Result<(), InvalidSetting> {
         if matches!(check, CheckSpec::Live(_)) && scenario.run.quiet_period == SimDuration::ZERO {
             return plain(path, "this check requires a quiet period; add `quiet_period: …` to `run`");
         }
-        if matches!(check, CheckSpec::Recovers(within) if *within > scenario.run.recovery + scenario.run.quiet_period) {
+        if matches!(check, CheckSpec::Recovers(within) if *within > scenario.run.recovery + scenario.run.quiet_period)
+        {
             return plain(
                 path,
                 "the run ends sooner than this after the last fault; lengthen `recovery` or `quiet_period`",

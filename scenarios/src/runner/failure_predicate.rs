@@ -78,9 +78,7 @@ const TITLE_MAX: usize = 160;
 /// Validates a scenario that a search has modified. Returns the error message if it is invalid.
 pub fn validation_error(scenario: &Scenario) -> Option<String> {
     match catch(|| world_config::validate(scenario)) {
-        Ok(valid) => valid.err().map(|wrong| {
-            format!("{}: {}", crate::catalog::field_paths::standard(&wrong.error.path), wrong.error.message)
-        }),
+        Ok(valid) => valid.err().map(|wrong| format!("{}: {}", wrong.error.path, wrong.error.message)),
         Err(panic) => Some(format!("validation panics at {}", panic.result(&Record::default()).detail)),
     }
 }

@@ -13,7 +13,7 @@ use sim_core::Describe as _;
 use crate::format::schema::{ModelSpec, Scenario, registry};
 use crate::format::validated::erased;
 use crate::runner::failure_predicate::validation_error;
-use crate::syntax::{Diagnostic, Document, path_steps, standard_path, standard_text};
+use crate::syntax::{Diagnostic, Document, path_steps, without_aliases};
 
 /// The prefix of the paths of a model's settings.
 const MODEL: &str = "model.";
@@ -195,7 +195,7 @@ pub fn is_set(set: &[String], path: &str) -> bool {
             }
         }
         let written = steps.join(".").replace(".[", "[");
-        let steps = path_steps(&standard_path(&written, None, Scenario::SHAPE));
+        let steps = path_steps(&without_aliases(&written, Scenario::SHAPE));
         // The names of variants are optional in a path.
         let is_field = |step: &&String| !step.starts_with(char::is_uppercase);
         steps.iter().filter(is_field).zip(wanted.iter().filter(is_field)).all(|(a, b)| a == b)
@@ -226,7 +226,7 @@ fn document(model: &str, lines: &[String]) -> Result<Document, Box<Diagnostic>> 
 
 fn text_of(model: &ModelSpec) -> String {
     let one_line = ron::ser::PrettyConfig::new().depth_limit(0);
-    standard_text(&ron::ser::to_string_pretty(erased(model), one_line).unwrap_or_default(), ModelSpec::SHAPE)
+    ron::ser::to_string_pretty(erased(model), one_line).unwrap_or_default()
 }
 
 /// Returns the path in a scenario of a path that `model` declares.
@@ -234,7 +234,7 @@ fn full_path(model: &str, path: &str) -> &'static str {
     if path == Knob::NODES {
         return Knob::NODES;
     }
-    interned(standard_path(&format!("{MODEL}{model}.{path}"), None, Scenario::SHAPE))
+    interned(format!("{MODEL}{model}.{path}"))
 }
 
 /// Stores a path once and for good, because the released `Changed` holds a `&'static str`.

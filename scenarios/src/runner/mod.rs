@@ -220,20 +220,20 @@ impl Outcome {
         let missing = interventions.iter().enumerate().filter(|change| !applied(change));
         let line = |(index, change): (usize, &Change)| match change {
             Change::Reseed { from, .. } => {
-                format!("changes[{index}] did not apply: the run ended before {from}")
+                format!("interventions[{index}] did not apply: the run ended before {from}")
             }
             Change::End { fault, at } => {
-                format!("changes[{index}] did not apply: no fault of line {fault} was in force at {at}")
+                format!("interventions[{index}] did not apply: no fault of line {fault} was in force at {at}")
             }
             Change::Timeout { node, at } => {
-                format!("changes[{index}] did not apply: {node} had no timer at {at}")
+                format!("interventions[{index}] did not apply: {node} had no timer at {at}")
             }
             Change::Drop { from, to, kind, number }
             | Change::Deliver { from, to, kind, number, .. }
             | Change::Delay { from, to, kind, number, .. }
             | Change::Duplicate { from, to, kind, number, .. } => {
                 format!(
-                    "changes[{index}] did not apply: {from} sent {to} fewer than {number} \"{kind}\" messages"
+                    "interventions[{index}] did not apply: {from} sent {to} fewer than {number} \"{kind}\" messages"
                 )
             }
         };

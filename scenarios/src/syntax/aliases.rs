@@ -1,4 +1,4 @@
-//! Replaces the aliases of fields and variants by their standard names: in trees, in paths and in printed RON.
+//! Replaces the aliases of fields and variants by their standard names, in the trees and paths that users write.
 //!
 //! Each function follows the [`Shape`] of the value, because an alias means different things in different types:
 //! `least` stands for `min` in a concurrency limit, and for `minimum_calls` in a circuit breaker.
@@ -7,8 +7,8 @@ use sim_core::types::describe::{Description, Member, Shape};
 
 use crate::syntax::error::ParseError;
 use crate::syntax::path::{self, Segment, Step};
-use crate::syntax::tree::{Kind, Name, Node, SourceSpan};
-use crate::syntax::{locate, parse, spellings};
+use crate::syntax::tree::{Kind, Name, Node};
+use crate::syntax::{locate, spellings};
 
 /// Gives all fields and variants in a tree their standard names, and translates products' spellings of values. Leaves
 /// unknown names for the deserializer to reject.
@@ -26,33 +26,25 @@ pub(super) fn standardize_change(
     path: &[Segment],
     source: u32,
 ) -> Result<(), ParseError> {
-    Renamer { change: Some(Change { path, source }), ..Renamer::default() }.value(root, shape)
+    Renamer { change: Some(Change { path, source }) }.value(root, shape)
 }
 
-/// Replaces the aliases in RON text with standard names, keeping the layout. Serializer output needs this, because
-/// serde's name for a field may be an alias.
-pub fn standard_text(text: &str, shape: Shape) -> String {
-    let mut renamer = Renamer::default();
-    if parse::document(text, 0).and_then(|mut root| renamer.value(&mut root, shape)).is_err() {
-        return text.to_string();
-    }
-    splice(text, renamer.renamed.iter().map(|(span, name)| (span.start, span.end, *name)))
-}
-
-/// Replaces the aliases in a field path with standard names. If `root` is given, the path may omit variant names, as an
-/// override's path can.
-pub fn standard_path(text: &str, root: Option<&Node>, shape: Shape) -> String {
-    let Ok(mut segments) = path::parse(text) else { return text.to_string() };
-    let written = segments.clone();
-    standardize_segments(&mut segments, root, shape);
-    let renamed = segments.iter().zip(&written).filter(|(standard, written)| standard != written);
-    let names = renamed.filter_map(|(segment, _)| match &segment.step {
-        Step::Name(name) if !text[segment.start..].starts_with('[') => {
-            Some((segment.start, segment.end, name.as_str()))
+/// Replaces the aliases in a field path that a user wrote.
+pub(crate) fn without_aliases(text: &str, shape: Shape) -> String {
+    let mut standard = text.to_string();
+    let Ok(written) = path::parse(text) else { return standard };
+    let mut segments = written.clone();
+    standardize_segments(&mut segments, None, shape);
+    // From the end, so that the earlier positions stay valid.
+    for (segment, written) in segments.iter().zip(&written).rev() {
+        if let Step::Name(name) = &segment.step
+            && segment != written
+            && !text[segment.start..].starts_with('[')
+        {
+            standard.replace_range(segment.start..segment.end, name);
         }
-        _ => None,
-    });
-    splice(text, names)
+    }
+    standard
 }
 
 /// Gives the steps of a path their standard names, up to the first unknown step. Returns the shape of the value that
@@ -105,30 +97,16 @@ fn content(node: &Node) -> Option<&Node> {
     }
 }
 
-/// If a struct's standard type name precedes its brackets, replaces it with the alias, which is the only name that
-/// serde accepts.
-fn name_for_serde(name: Option<&mut Name>, of: &Description) {
-    if let (Some(name), Some(alias)) = (name.filter(|name| name.text == of.name), of.alias()) {
-        name.text = alias.to_string();
+/// Replaces an alias of the struct before its brackets.
+fn standardize_struct_name(name: Option<&mut Name>, of: &Description) {
+    if let Some(name) = name.filter(|name| of.aliases.contains(&name.text.as_str())) {
+        name.text = of.name.to_string();
     }
-}
-
-/// Returns the text with each (start, end, replacement) applied. The ranges must be in ascending order.
-fn splice<'a>(text: &str, replacements: impl Iterator<Item = (usize, usize, &'a str)>) -> String {
-    let (mut spliced, mut copied) = (String::with_capacity(text.len()), 0);
-    for (start, end, replacement) in replacements {
-        spliced.push_str(&text[copied..start]);
-        spliced.push_str(replacement);
-        copied = end;
-    }
-    spliced + &text[copied..]
 }
 
 /// A walk through a tree that replaces aliases.
 #[derive(Default)]
 struct Renamer<'a> {
-    /// The position and standard name of each alias found, in text order.
-    renamed: Vec<(SourceSpan, &'static str)>,
     /// Limits the walk to the items of lists and maps that one override may have changed.
     change: Option<Change<'a>>,
 }
@@ -159,7 +137,7 @@ impl Change<'_> {
 }
 
 impl Renamer<'_> {
-    fn value(&mut self, node: &mut Node, shape: Shape) -> Result<(), ParseError> {
+    fn value(&self, node: &mut Node, shape: Shape) -> Result<(), ParseError> {
         match (shape, &mut node.kind) {
             (Shape::Optional(inner), Kind::Tuple(Some(name), items))
                 if name.text == "Some" && items.len() == 1 =>
@@ -183,11 +161,11 @@ impl Renamer<'_> {
             (Shape::Named(describe), kind) => match (describe(), kind) {
                 (description, _) if description.is_enum => self.variant(node, &description.members),
                 (description, Kind::Record(name, fields)) => {
-                    name_for_serde(name.as_mut(), &description);
+                    standardize_struct_name(name.as_mut(), &description);
                     self.fields(fields, &description.members)
                 }
                 (description, Kind::Tuple(name, _)) => {
-                    name_for_serde(name.as_mut(), &description);
+                    standardize_struct_name(name.as_mut(), &description);
                     Ok(())
                 }
                 // An entry of `load` may be a list of what its shape describes.
@@ -198,11 +176,7 @@ impl Renamer<'_> {
         }
     }
 
-    fn items(
-        &mut self,
-        items: &mut [Node],
-        shape_at: impl Fn(usize) -> Option<Shape>,
-    ) -> Result<(), ParseError> {
+    fn items(&self, items: &mut [Node], shape_at: impl Fn(usize) -> Option<Shape>) -> Result<(), ParseError> {
         let indexes = match &self.change {
             Some(change) => change.indexes(items),
             None => (0..items.len()).collect(),
@@ -214,7 +188,7 @@ impl Renamer<'_> {
         Ok(())
     }
 
-    fn fields(&mut self, fields: &mut [(Name, Node)], members: &[Member]) -> Result<(), ParseError> {
+    fn fields(&self, fields: &mut [(Name, Node)], members: &[Member]) -> Result<(), ParseError> {
         let mut seen: Vec<(&str, String)> = Vec::new();
         for (name, value) in fields {
             let Some(member) = Member::find(members, &name.text) else { continue };
@@ -225,7 +199,7 @@ impl Renamer<'_> {
                 return Err(problem.at(name.span).within(member.name).help(help));
             }
             seen.push((member.name, name.text.clone()));
-            self.rename(&mut name.text, name.span, &member);
+            member.name.clone_into(&mut name.text);
             if let Some(kind) = spellings::translate(value, &member) {
                 value.kind = kind;
             }
@@ -234,20 +208,20 @@ impl Renamer<'_> {
         Ok(())
     }
 
-    fn variant(&mut self, node: &mut Node, variants: &[Member]) -> Result<(), ParseError> {
+    fn variant(&self, node: &mut Node, variants: &[Member]) -> Result<(), ParseError> {
         // A product's name for a variant may be a number, or need quotes: `1`, `"when-synced"`.
         if let Kind::Number(text) | Kind::Text(text) = &node.kind
             && Member::find(variants, text).is_some_and(|variant| variant.name != text)
         {
             node.kind = Kind::Word(text.clone());
         }
-        let (name, span) = match &mut node.kind {
-            Kind::Word(word) => (word, node.span),
-            Kind::Tuple(Some(name), _) | Kind::Record(Some(name), _) => (&mut name.text, name.span),
+        let name = match &mut node.kind {
+            Kind::Word(word) => word,
+            Kind::Tuple(Some(name), _) | Kind::Record(Some(name), _) => &mut name.text,
             _ => return Ok(()),
         };
         let Some(variant) = Member::find(variants, name) else { return Ok(()) };
-        self.rename(name, span, &variant);
+        variant.name.clone_into(name);
         let renamed = match &mut node.kind {
             Kind::Tuple(_, items) if items.len() == 1 => self.value(&mut items[0], variant.shape),
             // A variant can contain a struct's fields or a tuple's items directly, without a second pair of brackets.
@@ -256,13 +230,6 @@ impl Renamer<'_> {
             _ => Ok(()),
         };
         renamed.map_err(|problem| problem.within(variant.name))
-    }
-
-    fn rename(&mut self, name: &mut String, span: SourceSpan, member: &Member) {
-        if name != member.name {
-            *name = member.name.to_string();
-            self.renamed.push((span, member.name));
-        }
     }
 }
 

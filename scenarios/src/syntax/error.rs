@@ -5,8 +5,7 @@ use std::fmt;
 
 use indexmap::IndexSet;
 use serde::de::{Error, Expected, Unexpected};
-use sim_core::types::describe::Shape;
-use sim_core::types::describe_notes::Spelling;
+use sim_core::types::describe::{Shape, Spelling};
 pub use sim_core::types::nearest::nearest;
 
 use crate::syntax::path::{Segment, Step};
@@ -30,14 +29,12 @@ pub(crate) struct Details {
     mention: Option<Mention>,
 }
 
-/// The field or variant names that an error mentions. They come from serde and may be aliases, so they are kept for
-/// conversion to standard names.
+/// The field or variant names that an error mentions. serde lists aliases among them, which only the value's shape can
+/// tell apart.
 #[derive(Clone, Debug)]
 pub(super) enum Mention {
     /// The valid names, and the invalid input found instead.
     Choices { valid: Vec<String>, found: Found },
-    /// A required field that is absent.
-    Missing(&'static str),
     /// A variant without its fields.
     FieldsOf(String),
     /// A quantity, where a plain number in the field's own unit is expected.
@@ -176,9 +173,6 @@ impl ParseError {
     /// Adds the valid names to the error and suggests the nearest one. Uses `shape` to replace aliases with standard
     /// names.
     fn offering(mut self, valid: &[&str], found: Found, shape: Shape) -> ParseError {
-        if let Some(renamed) = shape.description().filter(|of| of.is_enum && of.alias().is_some()) {
-            self.0.message = found.message(&kind_of(renamed.name));
-        }
         let standard = |name: &str| format!("`{}`", shape.member(name).map_or(name, |member| member.name));
         // serde lists a member's aliases too.
         let listed = Vec::from_iter(valid.iter().map(|name| standard(name)).collect::<IndexSet<String>>());
@@ -204,12 +198,6 @@ impl ParseError {
         self
     }
 
-    fn missing(self, field: &'static str) -> ParseError {
-        let mut problem = self.help(format!("add `{field}: …`")).mentioning(Mention::Missing(field));
-        problem.0.message = format!("missing field `{field}`");
-        problem
-    }
-
     /// Replaces the aliases in the error with standard names. `shape` describes the value at the error's path.
     pub(super) fn with_standard_names(mut self, shape: Shape) -> ParseError {
         match self.0.mention.take() {
@@ -226,9 +214,6 @@ impl ParseError {
                 }
                 self.offering(&valid, found, shape)
             }
-            Some(Mention::Missing(field)) => {
-                self.missing(shape.member(field).map_or(field, |field| field.name))
-            }
             Some(Mention::FieldsOf(variant)) => {
                 match shape.member(&variant).and_then(|variant| variant.shape.members().first().copied()) {
                     Some(first) => self.help(format!("write `{variant}({}: …)`", first.name)),
@@ -244,9 +229,9 @@ impl ParseError {
         let field = self.0.path.first().and_then(|name| parent.member(name));
         match field.filter(|field| !field.text.is_empty()) {
             Some(field) if matches!(self.0.mention, Some(Mention::Unit)) => {
-                self.help(format!("write the number alone: {}", field.text))
+                self.help(format!("write the number alone: {}", field.documentation()))
             }
-            Some(field) if field.spelling() == Some(Spelling::Cores) => {
+            Some(field) if field.spelling == Some(Spelling::Cores) => {
                 self.or_help("write cores, such as 0.5 or `500m`")
             }
             _ => self,
@@ -346,7 +331,7 @@ impl Error for ParseError {
         ParseError::unknown("field", field, expected)
     }
     fn missing_field(field: &'static str) -> ParseError {
-        ParseError::new("").missing(field)
+        ParseError::new(format!("missing field `{field}`")).help(format!("add `{field}: …`"))
     }
     fn duplicate_field(field: &'static str) -> ParseError {
         ParseError::new(format!("field `{field}` is given twice"))

@@ -1,7 +1,6 @@
 //! Maps a field path to its source span, for validation errors that are found after parsing.
 
 use crate::syntax::Document;
-use crate::syntax::aliases::standard_path;
 use crate::syntax::error::{ParseError, nearest};
 use crate::syntax::path::{self, Segment, Step};
 use crate::syntax::tree::{Kind, Node, Source, SourceSpan};
@@ -9,8 +8,8 @@ use crate::syntax::tree::{Kind, Node, Source, SourceSpan};
 /// Builds an error that points to the field at `path` in the source. If `message` starts with `field: `, that field is
 /// appended to the path. If `message` quotes a name, the error points to that name instead.
 pub(crate) fn problem(document: &Document, path: &str, message: &str, names: &[String]) -> ParseError {
-    let Document { ref root, shape, ref sources, .. } = *document;
-    let mut path = standard_path(path, Some(root), shape);
+    let Document { ref root, ref sources, .. } = *document;
+    let mut path = path.to_string();
     let mut message = message;
     // Engine messages start with one or more `field: ` prefixes.
     while let Some((field, rest)) = message.split_once(": ") {
@@ -18,7 +17,6 @@ pub(crate) fn problem(document: &Document, path: &str, message: &str, names: &[S
             break;
         }
         let longer = if path.is_empty() { field.to_string() } else { format!("{path}.{field}") };
-        let longer = standard_path(&longer, Some(root), shape);
         let known = find(root, &longer).1 || field.starts_with(|c: char| c.is_ascii_lowercase());
         if !known {
             break;

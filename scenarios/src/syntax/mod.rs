@@ -16,7 +16,6 @@ pub(crate) mod distributions;
 mod edit;
 mod error;
 mod foreign_syntax;
-mod hash_names;
 mod locate;
 mod notation;
 mod outline;
@@ -29,11 +28,10 @@ mod tree;
 pub(crate) mod variants;
 pub mod write;
 
-pub use aliases::{standard_path, standard_text};
+pub(crate) use aliases::without_aliases;
 pub use de::{raise, read as read_at, read_by, read_variant, tree_of, variant_name};
 pub use diagnostic::Diagnostic;
 pub use error::{ParseError, kind_of, lowercase_words, nearest};
-pub(crate) use hash_names::with_former_names;
 pub(crate) use notation::is_data;
 pub(crate) use outline::Item;
 pub use path::{Step, keyed, path_steps};
@@ -234,7 +232,8 @@ impl Document {
         let members = self.shape.members();
         let is_known = |name: &Name| members.iter().any(|member| member.name == name.text);
         let Some((name, _)) = fields.iter().find(|(name, _)| !is_known(name)) else { return Ok(()) };
-        let known: Vec<&str> = members.iter().flat_map(|own| own.aliases().chain([own.name])).collect();
+        let known: Vec<&str> =
+            members.iter().flat_map(|own| own.aliases.iter().copied().chain([own.name])).collect();
         let problem = ParseError::unknown("field", &name.text, &known).at(name.span).within(&name.text);
         Err(Diagnostic::new(problem.with_standard_names(self.shape), &self.sources))
     }

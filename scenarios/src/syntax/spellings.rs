@@ -3,8 +3,7 @@
 //! The translation happens in the tree, so types, hashes and conversions see only Squall's spelling.
 
 use sim_core::SimDuration;
-use sim_core::types::describe::{Member, Shape};
-use sim_core::types::describe_notes::Spelling;
+use sim_core::types::describe::{Member, Shape, Spelling};
 use sim_core::types::quantity::cores;
 
 use crate::syntax::parse;
@@ -12,7 +11,7 @@ use crate::syntax::tree::{Kind, Node};
 
 /// Returns the value of `field` in Squall's spelling, if `node` has it in the product's.
 pub(super) fn translate(node: &Node, field: &Member) -> Option<Kind> {
-    let spelling = field.spelling()?;
+    let spelling = field.spelling?;
     let node = match &node.kind {
         Kind::Tuple(Some(name), items) if name.text == "Some" && items.len() == 1 => &items[0],
         _ => node,

@@ -1,9 +1,9 @@
 //! Splits a run's overrides into settings and additions: faults, interventions and clients beyond those of the file.
 
+use crate::catalog::field_paths;
 use crate::format::schema::teaching::{Puzzle, PuzzleSetting};
 use crate::format::schema::{FILE_SHAPE, Scenario};
 use crate::format::validated::ValidScenario;
-use crate::syntax::standard_path;
 use crate::teaching::moves::{Addition, List, additions};
 
 /// The difference between a scenario as written and a run of it.
@@ -53,7 +53,7 @@ pub(super) fn split_override(line: &str) -> (&str, &str) {
 
 /// Returns the puzzle's setting that an override addresses.
 pub(super) fn offered_setting<'p>(puzzle: &'p Puzzle, line: &str) -> Option<&'p PuzzleSetting> {
-    let standard = |path: &str| standard_path(path.trim(), None, FILE_SHAPE);
+    let standard = |path: &str| field_paths::standard(path.trim());
     let path = standard(split_override(line).0);
     puzzle.settings.iter().find(|setting| standard(&setting.path) == path)
 }

@@ -125,7 +125,8 @@ fn true_captions(
     }
     // Injections count the faults first and then the interventions.
     let (faults, base) = (loaded.scenario.faults.len(), &base.scenario);
-    let is_added = |line| (base.faults.len()..faults).contains(&line) || line >= faults + base.interventions.len();
+    let is_added =
+        |line| (base.faults.len()..faults).contains(&line) || line >= faults + base.interventions.len();
     let injected = record.faults.iter().filter(|fault| is_added(fault.line)).map(|fault| fault.at.0);
     let first_change = additions.iter().filter_map(|addition| Some(addition.at?.0)).chain(injected).min();
     captions.retain(|caption| first_change.is_none_or(|at| caption.at.0 < at));

@@ -21,9 +21,9 @@ use syn::{Attribute, Data, DeriveInput, Error, Expr, ExprLit, Fields, Ident, Lit
 /// `#[describe(seconds)]`, `milliseconds`, `percent`, `cores`, `on_off` and `words` let a field take a product's
 /// spelling of its value, such as `30` for `"30s"`. Each adds a sentence about that spelling to the description.
 ///
-/// To rename a field or a variant in files, give it `#[serde(alias = "new_name")]` and `#[describe(prefer_alias)]`.
-/// Files accept both names, and Squall shows the new one. serde still writes the old one, so scenario hashes and JSON
-/// stay the same. A type has its Rust name; `#[serde(rename = "OldName")]` on the type makes `OldName` its alias.
+/// `#[describe(optional)]` marks a field that files may omit, although serde has no default for it.
+///
+/// `#[describe(alias = "Name")]` on a struct gives it a second name in files, as `#[serde(alias)]` does for a field.
 #[proc_macro_derive(Describe, attributes(serde, describe))]
 pub fn describe(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
     syn::parse(input)
@@ -33,8 +33,7 @@ pub fn describe(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
 }
 
 fn implementation(input: &DeriveInput) -> Result<TokenStream> {
-    let mut type_notes = Notes::of(&input.ident, &input.attrs)?;
-    type_notes.prefer_name(input.ident.unraw().to_string());
+    let type_notes = Notes::of(&input.ident, &input.attrs)?;
     let shape = match &input.data {
         Data::Struct(data) if matches!(data.fields, Fields::Unnamed(_)) => unnamed(&data.fields),
         Data::Struct(data) => named(&type_notes, false, &fields(&data.fields, type_notes.has_default)?),
@@ -71,9 +70,12 @@ fn implementation(input: &DeriveInput) -> Result<TokenStream> {
 
 /// Generates the `Shape` of a struct or enum. The shape holds a function that returns the description, because types
 /// can be recursive.
-fn named(Notes { name, text, .. }: &Notes, is_enum: bool, members: &[TokenStream]) -> TokenStream {
+fn named(Notes { name, text, aliases, .. }: &Notes, is_enum: bool, members: &[TokenStream]) -> TokenStream {
     quote! {
-        sim_core::types::describe::Shape::Named(|| const { sim_core::types::describe::Description::new(#name, #text, #is_enum, &[#(#members),*]) })
+        sim_core::types::describe::Shape::Named(|| const {
+            sim_core::types::describe::Description::new(#name, #text, #is_enum, &[#(#members),*])
+                .with_aliases(&[#(#aliases),*])
+        })
     }
 }
 
@@ -96,71 +98,99 @@ fn fields(fields: &Fields, have_defaults: bool) -> Result<Vec<TokenStream>> {
     Ok(members)
 }
 
-/// The name, doc comment and serde options of a type, field or variant.
+/// The name, doc comment and options of a type, field or variant.
+#[derive(Default)]
 struct Notes {
     name: String,
+    aliases: Vec<String>,
     text: String,
+    /// A variant of `Spelling`.
+    spelling: Option<TokenStream>,
     has_default: bool,
+    is_size: bool,
     is_skipped: bool,
     is_remote: bool,
 }
 
 impl Notes {
     fn of(name: &Ident, attributes: &[Attribute]) -> Result<Notes> {
-        let (mut name, mut lines) = (name.unraw().to_string(), Vec::new());
-        let (mut has_default, mut is_skipped, mut is_remote, mut is_size) = (false, false, false, false);
-        let (mut aliases, mut prefer_alias, mut spelling) = (Vec::new(), None, None);
+        let mut notes = Notes { name: name.unraw().to_string(), ..Notes::default() };
+        let mut lines = Vec::new();
         for attribute in attributes {
             if attribute.path().is_ident("doc") {
                 lines.extend(text_of(&attribute.meta).map(|line| line.trim().to_string()));
             } else if attribute.path().is_ident("describe") {
-                match attribute.parse_args::<Ident>()?.to_string().as_str() {
-                    "size" => is_size = true,
-                    "prefer_alias" => prefer_alias = Some(attribute),
-                    other => spelling = Some(spelling_sentence(other, attribute)?),
-                }
+                notes.read_own_option(&attribute.parse_args()?)?;
             } else if attribute.path().is_ident("serde") {
                 for meta in attribute.parse_args_with(Punctuated::<Meta, Token![,]>::parse_terminated)? {
-                    match meta.path().get_ident().map(Ident::to_string).as_deref() {
-                        Some("default") => has_default = true,
-                        Some("skip" | "skip_deserializing") => is_skipped = true,
-                        Some("remote") => is_remote = true,
-                        Some("rename") => name = text_of(&meta).unwrap_or(name),
-                        Some("alias") => aliases.extend(text_of(&meta)),
-                        Some("rename_all" | "rename_all_fields" | "flatten") => {
-                            let reason =
-                                "`Describe` does not follow this attribute; name each member with `rename`";
-                            return Err(Error::new_spanned(meta, reason));
-                        }
-                        _ => {}
-                    }
+                    notes.read_serde_option(&meta)?;
                 }
             }
         }
-        if let Some(attribute) = prefer_alias {
-            let missing =
-                || Error::new_spanned(attribute, "`prefer_alias` requires `#[serde(alias = \"…\")]`");
-            std::mem::swap(&mut name, aliases.first_mut().ok_or_else(missing)?);
-        }
-        let mut lines = Vec::from_iter(prose(&lines));
-        lines.extend(spelling.map(String::from));
-        lines.extend((!aliases.is_empty()).then(|| also_accepted(&aliases)));
-        // `Member::is_size` looks for this sentence.
-        lines.extend(is_size.then(|| "Counts as a size in comparisons.".to_string()));
-        Ok(Notes { name, text: lines.join(" "), has_default, is_skipped, is_remote })
+        notes.text = prose(&lines).unwrap_or_default();
+        Ok(notes)
     }
 
-    /// Makes `name` the standard name, and turns serde's name into an alias.
-    fn prefer_name(&mut self, name: String) {
-        if name != self.name {
-            let alias = std::mem::replace(&mut self.name, name);
-            self.text = format!("{} {}", self.text, also_accepted(&[alias])).trim_start().to_string();
+    fn read_own_option(&mut self, meta: &Meta) -> Result<()> {
+        match meta.path().get_ident().map(Ident::to_string).as_deref() {
+            Some("alias") => self.aliases.extend(text_of(meta)),
+            Some("optional") => self.has_default = true,
+            Some("size") => self.is_size = true,
+            Some("seconds") => self.spelling = Some(quote!(Seconds)),
+            Some("milliseconds") => self.spelling = Some(quote!(Milliseconds)),
+            Some("percent") => self.spelling = Some(quote!(Percent)),
+            Some("cores") => self.spelling = Some(quote!(Cores)),
+            Some("on_off") => self.spelling = Some(quote!(OnOff)),
+            Some("words") => self.spelling = Some(quote!(Words)),
+            _ => {
+                let expected = "expected `alias`, `optional`, `size`, `seconds`, `milliseconds`, `percent`, \
+                                `cores`, `on_off` or `words`";
+                return Err(Error::new_spanned(meta, expected));
+            }
         }
+        Ok(())
+    }
+
+    fn read_serde_option(&mut self, meta: &Meta) -> Result<()> {
+        match meta.path().get_ident().map(Ident::to_string).as_deref() {
+            Some("default") => self.has_default = true,
+            Some("skip" | "skip_deserializing") => self.is_skipped = true,
+            Some("remote") => self.is_remote = true,
+            Some("rename") => {
+                if let Some(name) = text_of(meta) {
+                    self.name = name;
+                }
+            }
+            Some("alias") => self.aliases.extend(text_of(meta)),
+            Some("rename_all" | "rename_all_fields" | "flatten") => {
+                let reason = "`Describe` does not follow this attribute; name each member with `rename`";
+                return Err(Error::new_spanned(meta, reason));
+            }
+            _ => {}
+        }
+        Ok(())
     }
 
     fn member(&self, shape: &TokenStream, has_default: bool) -> Option<TokenStream> {
-        let (name, text, has_default) = (&self.name, &self.text, has_default || self.has_default);
-        let member = quote!(sim_core::types::describe::Member { name: #name, text: #text, shape: #shape, has_default: #has_default });
+        let Notes { name, aliases, text, is_size, .. } = self;
+        let has_default = has_default || self.has_default;
+        let spelling = match &self.spelling {
+            Some(variant) => {
+                quote!(::core::option::Option::Some(sim_core::types::describe::Spelling::#variant))
+            }
+            None => quote!(::core::option::Option::None),
+        };
+        let member = quote! {
+            sim_core::types::describe::Member {
+                name: #name,
+                aliases: &[#(#aliases),*],
+                text: #text,
+                shape: #shape,
+                has_default: #has_default,
+                is_size: #is_size,
+                spelling: #spelling,
+            }
+        };
         (!self.is_skipped).then_some(member)
     }
 }
@@ -181,28 +211,6 @@ fn prose(lines: &[String]) -> Option<String> {
         }
     }
     (!text.is_empty() && !cfg!(feature = "no-docs")).then(|| text.trim_start().to_string())
-}
-
-/// Returns the sentence that lists `aliases` in a description. sim-core's `describe_notes` reads it.
-fn also_accepted(aliases: &[String]) -> String {
-    format!("Also accepted: `{}`.", aliases.join("`, `"))
-}
-
-/// Returns the sentence that declares a product's spelling. sim-core's `describe_notes` reads it.
-fn spelling_sentence(name: &str, attribute: &Attribute) -> Result<&'static str> {
-    Ok(match name {
-        "seconds" => "A bare number is in seconds.",
-        "milliseconds" => "A bare number is in milliseconds.",
-        "percent" => "A bare number above 1 is a percentage.",
-        "cores" => "The suffix `m` means millicores.",
-        "on_off" => "Also takes on, off, yes and no.",
-        "words" => "Also takes one text with spaces.",
-        _ => {
-            let expected = "expected `size`, `prefer_alias`, `seconds`, `milliseconds`, `percent`, `cores`, \
-                            `on_off` or `words`";
-            return Err(Error::new_spanned(attribute, expected));
-        }
-    })
 }
 
 /// Returns the string value of a `name = "text"` attribute.

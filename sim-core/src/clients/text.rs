@@ -21,8 +21,8 @@ pub(super) struct GroupText {
     workload: WorkloadConfig,
     #[serde(default)]
     routing: Routing,
-    #[serde(default, skip_serializing_if = "ConsistencyLevels::is_empty", alias = "consistency")]
-    levels: ConsistencyLevels,
+    #[serde(default, skip_serializing_if = "ConsistencyLevels::is_empty", alias = "levels")]
+    consistency: ConsistencyLevels,
     #[serde(default, skip_serializing_if = "Option::is_none", with = "stated")]
     retry: Option<RetryConfig>,
     #[serde(default, skip_serializing_if = "Option::is_none", with = "stated")]
@@ -64,20 +64,66 @@ mod stated {
 
 impl From<ClientConfig> for GroupText {
     fn from(group: ClientConfig) -> GroupText {
-        let ClientConfig { count, load, workload, routing, consistency, retry, policies, zone, start, stop, failures } =
-            group;
+        let ClientConfig {
+            count,
+            load,
+            workload,
+            routing,
+            consistency,
+            retry,
+            policies,
+            zone,
+            start,
+            stop,
+            failures,
+        } = group;
         let retry = Some(retry).filter(|retry| !retry.is_absent());
         let policies = Some(policies).filter(|policies| !policies.is_empty() || retry.is_none());
-        GroupText { count, load, workload, routing, levels: consistency, retry, policies, zone, start, stop, failures }
+        GroupText {
+            count,
+            load,
+            workload,
+            routing,
+            consistency,
+            retry,
+            policies,
+            zone,
+            start,
+            stop,
+            failures,
+        }
     }
 }
 
 impl From<GroupText> for ClientConfig {
     fn from(text: GroupText) -> ClientConfig {
-        let GroupText { count, load, workload, routing, levels: consistency, retry, policies, zone, start, stop, failures } =
-            text;
+        let GroupText {
+            count,
+            load,
+            workload,
+            routing,
+            consistency,
+            retry,
+            policies,
+            zone,
+            start,
+            stop,
+            failures,
+        } = text;
         let unstated = if policies.is_some() { RetryConfig::absent() } else { DEFAULT_RETRY };
         let (retry, policies) = (retry.unwrap_or(unstated), policies.unwrap_or_default());
-        ClientConfig { count, load, workload, routing, consistency, retry, policies, zone, start, stop, failures }
+        ClientConfig {
+            count,
+            load,
+            workload,
+            routing,
+            consistency,
+            retry,
+            policies,
+            zone,
+            start,
+            stop,
+            failures,
+        }
     }
 }

@@ -18,7 +18,8 @@ impl UniqueValues {
     /// Creates one generator for each client group.
     pub(super) fn for_groups(groups: &[ClientConfig]) -> Vec<UniqueValues> {
         let clients = |groups: &[ClientConfig], is_apart: bool| -> i64 {
-            let matching = groups.iter().filter(|group| (group.workload.values == Values::UniqueNegative) == is_apart);
+            let matching =
+                groups.iter().filter(|group| (group.workload.values == Values::UniqueNegative) == is_apart);
             matching.map(|group| i64::from(group.count)).sum()
         };
         let of = |(index, group): (usize, &ClientConfig)| {

@@ -17,7 +17,7 @@ pub(crate) type KindAndKey = (OperationKind, Option<Key>);
 /// Workload of a client group: weighted kinds of operations on a set of keys.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "Mix")]
+#[describe(alias = "Mix")]
 pub struct WorkloadConfig {
     /// Kinds of operations: (kind, weight).
     pub operations: Vec<(OperationKind, f64)>,
@@ -37,7 +37,6 @@ pub struct WorkloadConfig {
 /// Kind of operation in a workload. The workload's `values` setting determines the values written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "Ask")]
 pub enum OperationKind {
     /// Read a register.
     Read,
@@ -157,7 +156,6 @@ pub enum Values {
 /// Key distribution: how often operations use each key.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "Popularity")]
 pub enum KeyDistribution {
     /// Uniform: all keys are equally likely.
     #[default]

@@ -176,7 +176,7 @@ impl Core {
             (Vec::new(), Vec::new(), Vec::new(), Vec::new());
         for (index, change) in changes.iter().enumerate() {
             change.validate(names, self.node_traits.message_kinds, &ids).map_err(|(field, message, _)| {
-                ConfigError { path: format!("changes[{index}].{field}"), message }
+                ConfigError { path: format!("interventions[{index}].{field}"), message }
             })?;
             if let Change::Reseed { entity, from, seed } = change {
                 let line = ids.len() + index;

@@ -291,7 +291,7 @@ impl Core {
     #[inline(never)]
     fn check_answer(&mut self, node: Peer) {
         let cause = self.plan.answerer.take().unwrap_or(node);
-        self.check_triggers(TriggerEvent::Answers, cause);
+        self.check_triggers(TriggerEvent::Replies, cause);
     }
 
     #[inline(always)]

@@ -160,8 +160,9 @@ impl Layout<'_> {
                 script::validate(steps, clients.count).map_err(fail(at("load")))?;
             }
             clients.validate_retry().map_err(|(field, reason)| fail(at(&field))(reason))?;
-            clients.consistency.validate().map_err(fail(at("levels")))?;
-            if let Routing::Node(node) | Routing::LocalFrom(node) | Routing::StickyFrom(node) = clients.routing
+            clients.consistency.validate().map_err(fail(at("consistency")))?;
+            if let Routing::Node(node) | Routing::LocalFrom(node) | Routing::StickyFrom(node) =
+                clients.routing
                 && node >= self.node_count()
             {
                 let last = self.node_count() - 1;

@@ -89,7 +89,7 @@ impl ProcessorConfig {
             ("message", &self.message),
             ("timer", &self.timer),
             ("request", &self.request),
-            ("synced", &self.sync_completion),
+            ("sync_completion", &self.sync_completion),
         ] {
             cost.validate().map_err(|reason| format!("{name}: {reason}"))?;
         }

@@ -15,7 +15,7 @@ pub(crate) enum Activity {
     /// The engine scheduled a timer on the node's clock.
     Timer,
     /// A handler called `Context::unusual`.
-    Unusual,
+    Buggify,
     /// A handler started work with a non-zero duration that the node schedules itself, outside the engine's CPU model.
     OwnWork,
     /// Work had to wait for the end of a pause.

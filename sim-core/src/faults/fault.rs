@@ -159,7 +159,6 @@ pub enum StallScope {
 /// Byzantine behavior that works with any protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "Lie")]
 pub enum ByzantineMode {
     /// Replace the message with one of the last 64 messages that the node sent, to any receiver.
     Replay,
@@ -172,7 +171,6 @@ pub enum ByzantineMode {
 /// Shape of a partition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "Shape")]
 pub enum PartitionShape {
     /// The targets, as one group, are cut off from all other nodes.
     Isolate,

@@ -58,17 +58,7 @@ impl PlannedFault {
     pub fn new(when: Trigger, target: Target, fault: Fault) -> PlannedFault {
         let FaultSpec { when, target, fault, duration, until, probability, min_running, quiet_period, id } =
             FaultSpec::new(when, target, fault);
-        PlannedFault {
-            when,
-            target,
-            fault,
-            duration,
-            until,
-            probability,
-            min_running,
-            quiet_period,
-            id,
-        }
+        PlannedFault { when, target, fault, duration, until, probability, min_running, quiet_period, id }
     }
 
     /// Sets a fixed duration for the fault.
@@ -80,18 +70,9 @@ impl PlannedFault {
 
 impl From<PlannedFault> for FaultSpec {
     fn from(planned: PlannedFault) -> FaultSpec {
-        let PlannedFault { when, target, fault, duration, until, probability, min_running, quiet_period, id } = planned;
-        FaultSpec {
-            when,
-            target,
-            fault,
-            duration,
-            until,
-            probability,
-            min_running,
-            quiet_period,
-            id,
-        }
+        let PlannedFault { when, target, fault, duration, until, probability, min_running, quiet_period, id } =
+            planned;
+        FaultSpec { when, target, fault, duration, until, probability, min_running, quiet_period, id }
     }
 }
 

@@ -83,10 +83,10 @@ impl FaultSpec {
         self.target.validate(names).map_err(|reason| invalid("target", reason))?;
         self.fault.validate(names).map_err(|reason| invalid("fault", reason))?;
         if let Some(duration) = &self.duration {
-            duration.validate().map_err(|reason| invalid("lasts", reason))?;
+            duration.validate().map_err(|reason| invalid("duration", reason))?;
         }
         if matches!(self.fault, Fault::Stale(_)) && self.duration.is_none() {
-            return Err(invalid("lasts", "Stale reverts sectors when it ends; set `duration`".into()));
+            return Err(invalid("duration", "Stale reverts sectors when it ends; set `duration`".into()));
         }
         if matches!(self.fault, Fault::HotKey(_)) && self.target != Target::Clients {
             return Err(invalid(

@@ -82,7 +82,6 @@ pub enum Trigger {
 /// An event at a node or a client that can start or end a fault.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "Event")]
 pub enum TriggerCondition {
     /// A node takes this role: `Becomes("leader")`.
     Becomes(String),

@@ -14,7 +14,6 @@ use crate::types::value::Call;
 /// Consistency level: the replicas that must respond to an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "Level")]
 pub enum ConsistencyLevel {
     /// One replica.
     One,
@@ -35,7 +34,7 @@ pub enum ConsistencyLevel {
 /// Weighted consistency levels of a client group. With an empty list, the model's configured level applies.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "Levels")]
+#[describe(alias = "Levels")]
 pub struct ConsistencyLevels {
     /// Levels of read-only operations: (level, weight).
     #[serde(default)]

@@ -47,7 +47,7 @@ pub(crate) struct Conditions<'a> {
 /// A node's active faults for which its handlers draw, or which they apply.
 #[derive(Default)]
 pub(crate) struct ChanceFaults {
-    /// `Unusual` (buggify) faults: (fault id, probability).
+    /// `Buggify` faults: (fault id, probability).
     pub(crate) buggify: Vec<(u32, f64)>,
     pub(crate) errors: Vec<ErrorReplies>,
     pub(crate) delegated: Vec<DelegatedFault>,
@@ -159,7 +159,7 @@ impl<M, T> Context<'_, M, T> {
         self.rng
     }
     /// Returns true if the node should take a legal but rare path here, such as a small batch, an early timeout or an
-    /// extra retry (FoundationDB's BUGGIFY). Returns true only under the `Unusual` fault, and then records the mark
+    /// extra retry (FoundationDB's BUGGIFY). Returns true only under the `Buggify` fault, and then records the mark
     /// `name`.
     #[inline]
     pub fn unusual(&mut self, name: &'static str) -> bool {
@@ -167,7 +167,7 @@ impl<M, T> Context<'_, M, T> {
     }
     #[cold]
     fn draw_unusual(&mut self, name: &'static str) -> bool {
-        self.count(Activity::Unusual);
+        self.count(Activity::Buggify);
         let share = self.buggify().iter().fold(0.0, |max: f64, (_, share)| max.max(*share));
         let odd = self.rng.chance(share);
         if odd {

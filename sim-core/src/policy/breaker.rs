@@ -33,7 +33,6 @@ pub struct BreakerConfig {
 /// Condition that opens a breaker.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "Trip")]
 pub enum TripCondition {
     /// Open after this many consecutive failures.
     Consecutive(u32),
@@ -243,7 +242,9 @@ impl BreakerConfig {
             return Err("open_for: must be above 0".into());
         }
         match self.opens_when {
-            TripCondition::Within { window, minimum_calls: min, .. } if window < SimDuration(10) || min == 0 => {
+            TripCondition::Within { window, minimum_calls: min, .. }
+                if window < SimDuration(10) || min == 0 =>
+            {
                 Err("opens_when: Within requires `window` above 0 and `minimum_calls` of 1 or more".into())
             }
             TripCondition::Consecutive(0) => Err("opens_when: Consecutive(n) needs n of at least 1".into()),
@@ -401,7 +402,8 @@ mod tests {
     /// a pause of one second. A call happens only if the breaker admits it. `expected` has the state after each step:
     /// `c` (closed), `o` (open) or `h` (half-open).
     fn check(opens_when: TripCondition, script: &str, expected: &str) {
-        let mut breaker = Breaker::new(BreakerConfig { opens_when, open_for: SimDuration::secs(2), probes: 2 });
+        let mut breaker =
+            Breaker::new(BreakerConfig { opens_when, open_for: SimDuration::secs(2), probes: 2 });
         let mut now = Time::ZERO;
         let states: String = script
             .chars()
@@ -448,8 +450,11 @@ mod tests {
 
     #[test]
     fn a_probe_that_is_forgotten_makes_room_for_another() {
-        let config =
-            BreakerConfig { opens_when: TripCondition::Consecutive(1), open_for: SimDuration::secs(1), probes: 1 };
+        let config = BreakerConfig {
+            opens_when: TripCondition::Consecutive(1),
+            open_for: SimDuration::secs(1),
+            probes: 1,
+        };
         let mut breaker = Breaker::new(config);
         breaker.ended(false, SimDuration::ZERO, Time::ZERO);
         let later = Time::ZERO + SimDuration::secs(1);
@@ -460,8 +465,11 @@ mod tests {
 
     #[test]
     fn an_answer_to_a_call_from_before_it_opened_is_no_probes() {
-        let config =
-            BreakerConfig { opens_when: TripCondition::Consecutive(1), open_for: SimDuration::secs(1), probes: 1 };
+        let config = BreakerConfig {
+            opens_when: TripCondition::Consecutive(1),
+            open_for: SimDuration::secs(1),
+            probes: 1,
+        };
         let mut breaker = Breaker::new(config);
         let at = |ms: u64| Time::ZERO + SimDuration::ms(ms);
         assert!(breaker.admit(at(0)) && breaker.admit(at(100)));

@@ -118,7 +118,9 @@ impl BudgetConfig {
             BudgetConfig::Window { ttl, .. } if *ttl < SimDuration(10) => {
                 return Err("ttl: must be above 0".into());
             }
-            BudgetConfig::Window { share, min_retries_per_second, .. } => [("share", *share), ("floor", *min_retries_per_second)],
+            BudgetConfig::Window { share, min_retries_per_second, .. } => {
+                [("share", *share), ("min_retries_per_second", *min_retries_per_second)]
+            }
         };
         match fields.into_iter().find(|(_, value)| !(value.is_finite() && *value >= 0.0)) {
             Some((name, value)) => Err(format!("{name}: a finite number, 0 or more, found {value}")),

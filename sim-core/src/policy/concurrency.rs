@@ -127,7 +127,9 @@ impl Limit {
     #[must_use]
     pub fn new(config: LimitConfig) -> Limit {
         let algorithm = match config.rule {
-            Rule::Aimd { backoff_ratio, slow_call_threshold } => Algorithm::Aimd { back_off: backoff_ratio, slower: slow_call_threshold },
+            Rule::Aimd { backoff_ratio, slow_call_threshold } => {
+                Algorithm::Aimd { back_off: backoff_ratio, slower: slow_call_threshold }
+            }
             Rule::Gradient { tolerance, smoothing } => {
                 Algorithm::Gradient2(Gradient2::new(tolerance, smoothing, 4, 600))
             }

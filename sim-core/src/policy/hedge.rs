@@ -28,7 +28,6 @@ pub struct HedgeConfig {
 /// Delay before a hedged copy.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "After")]
 pub enum HedgeDelay {
     /// Constant delay; 0 sends the copy at once.
     Fixed(SimDuration),
@@ -98,7 +97,9 @@ impl Hedge {
         }
         Some(match self.config.after {
             HedgeDelay::Fixed(span) => span,
-            HedgeDelay::Percentile { share, initial_delay } => self.window.quantile(share.get()).unwrap_or(initial_delay),
+            HedgeDelay::Percentile { share, initial_delay } => {
+                self.window.quantile(share.get()).unwrap_or(initial_delay)
+            }
         })
     }
     /// Returns true for tied requests, where the first copy to start cancels the other.

@@ -56,6 +56,8 @@ pub enum Shape {
 pub struct Description {
     /// The type's name.
     pub name: &'static str,
+    /// Other names that files may put before a struct's brackets.
+    pub aliases: &'static [&'static str],
     /// The type's doc comment.
     pub text: &'static str,
     /// True if the members are enum variants rather than fields.
@@ -67,14 +69,50 @@ pub struct Description {
 /// A struct field or an enum variant.
 #[derive(Clone, Copy, Debug)]
 pub struct Member {
-    /// The member's standard name in scenario files. See also [`Member::aliases`].
+    /// The member's name in scenario files.
     pub name: &'static str,
+    /// Other names that files may use. Squall never writes them.
+    pub aliases: &'static [&'static str],
     /// The member's doc comment.
     pub text: &'static str,
     /// The shape of the field's value or of the variant's content.
     pub shape: Shape,
     /// True if the field has a default value.
     pub has_default: bool,
+    /// True for an amount of a resource, such as nodes or cores.
+    pub is_size: bool,
+    /// A product's way to write the field's value.
+    pub spelling: Option<Spelling>,
+}
+
+/// A product's way to write a field's value, which scenario files accept beside Squall's.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Spelling {
+    /// A bare number is in seconds, and `m` means minutes.
+    Seconds,
+    /// A bare number is in milliseconds, and `m` means minutes. A `u32` of milliseconds also takes a length of time.
+    Milliseconds,
+    /// A bare number above 1 is a percentage.
+    Percent,
+    /// Kubernetes' quantity of CPU, such as `500m`.
+    Cores,
+    /// `on` and `yes` are true, and `off` and `no` are false.
+    OnOff,
+    /// A list is one text, with spaces between the items.
+    Words,
+}
+
+impl Spelling {
+    fn sentence(self) -> &'static str {
+        match self {
+            Spelling::Seconds => "A bare number is in seconds.",
+            Spelling::Milliseconds => "A bare number is in milliseconds.",
+            Spelling::Percent => "A bare number above 1 is a percentage.",
+            Spelling::Cores => "The suffix `m` means millicores.",
+            Spelling::OnOff => "Also takes on, off, yes and no.",
+            Spelling::Words => "Also takes one text with spaces.",
+        }
+    }
 }
 
 impl Description {
@@ -86,7 +124,26 @@ impl Description {
         is_enum: bool,
         members: &'static [Member],
     ) -> Self {
-        Description { name, text, is_enum, members: Cow::Borrowed(members) }
+        Description { name, aliases: &[], text, is_enum, members: Cow::Borrowed(members) }
+    }
+
+    /// Sets the type's aliases.
+    #[must_use]
+    pub const fn with_aliases(mut self, aliases: &'static [&'static str]) -> Self {
+        self.aliases = aliases;
+        self
+    }
+
+    /// Returns true if `name` is the type's name or one of its aliases.
+    #[must_use]
+    pub fn is_named(&self, name: &str) -> bool {
+        self.name == name || self.aliases.contains(&name)
+    }
+
+    /// Returns the doc comment, followed by a sentence that lists the aliases.
+    #[must_use]
+    pub fn documentation(&self) -> String {
+        paragraph(&[self.text, &also_accepted(self.aliases)])
     }
 
     /// Returns true if `self` and `other` describe the same type. Names alone are ambiguous: several models have a type
@@ -100,6 +157,12 @@ impl Description {
 }
 
 impl Member {
+    /// Creates a member without aliases and without a default.
+    #[must_use]
+    pub const fn new(name: &'static str, text: &'static str, shape: Shape) -> Member {
+        Member { name, aliases: &[], text, shape, has_default: false, is_size: false, spelling: None }
+    }
+
     /// The member with this standard name or alias.
     #[must_use]
     pub fn find(members: &[Member], name: &str) -> Option<Member> {
@@ -109,9 +172,8 @@ impl Member {
 
     /// Returns true if `name` is the member's standard name or one of its aliases.
     #[must_use]
-    #[doc(hidden)]
     pub fn is_named(&self, name: &str) -> bool {
-        self.name == name || self.aliases().any(|alias| alias == name)
+        self.name == name || self.aliases.contains(&name)
     }
 
     /// Returns true if a scenario file may omit the field.
@@ -119,6 +181,23 @@ impl Member {
     pub fn is_optional(&self) -> bool {
         self.has_default || matches!(self.shape, Shape::Optional(_))
     }
+
+    /// Returns the doc comment, followed by sentences about the spelling, the aliases and `is_size`.
+    #[must_use]
+    pub fn documentation(&self) -> String {
+        let spelling = self.spelling.map_or("", Spelling::sentence);
+        let size = if self.is_size { "Counts as a size in comparisons." } else { "" };
+        paragraph(&[self.text, spelling, &also_accepted(self.aliases), size])
+    }
+}
+
+fn also_accepted(aliases: &[&str]) -> String {
+    if aliases.is_empty() { String::new() } else { format!("Also accepted: `{}`.", aliases.join("`, `")) }
+}
+
+/// Joins the parts that are not empty.
+fn paragraph(parts: &[&str]) -> String {
+    parts.iter().copied().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" ")
 }
 
 impl Shape {
@@ -274,24 +353,37 @@ mod tests {
     #[derive(Deserialize, Describe)]
     struct Pool {
         /// Number of workers.
-        #[serde(alias = "workers", alias = "threads")]
-        #[describe(prefer_alias)]
+        #[serde(alias = "hands", alias = "threads")]
         #[describe(size)]
-        hands: u32,
-        #[serde(rename = "capacity", alias = "room")]
-        room: u32,
+        workers: u32,
+        #[serde(alias = "room")]
+        #[describe(percent)]
+        capacity: u32,
         spare: u32,
     }
 
     #[test]
     fn a_member_has_one_standard_name_and_is_found_by_its_aliases() {
-        let names = |member: &super::Member| (member.name, member.aliases().collect::<Vec<_>>());
+        let names = |member: &super::Member| (member.name, member.aliases.to_vec());
         assert_eq!(
             Pool::SHAPE.members().iter().map(names).collect::<Vec<_>>(),
             [("workers", vec!["hands", "threads"]), ("capacity", vec!["room"]), ("spare", vec![])]
         );
-        assert!(Pool::SHAPE.member("hands").is_some_and(|field| field.name == "workers" && field.is_size()));
+        assert!(Pool::SHAPE.member("hands").is_some_and(|field| field.name == "workers" && field.is_size));
         assert!(Pool::SHAPE.member("hand").is_none());
+    }
+
+    #[test]
+    fn the_documentation_adds_a_sentence_for_each_option() {
+        let all: Vec<String> = Pool::SHAPE.members().iter().map(super::Member::documentation).collect();
+        assert_eq!(
+            all,
+            [
+                "Number of workers. Also accepted: `hands`, `threads`. Counts as a size in comparisons.",
+                "A bare number above 1 is a percentage. Also accepted: `room`.",
+                ""
+            ]
+        );
     }
 
     #[test]

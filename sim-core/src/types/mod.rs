@@ -2,7 +2,6 @@
 
 pub mod config_error;
 pub mod describe;
-pub mod describe_notes;
 pub mod nearest;
 pub mod number;
 pub mod peer;

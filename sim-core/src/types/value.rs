@@ -211,7 +211,6 @@ impl Clone for Call {
 
 /// One step of a transaction: a micro-operation, as in Jepsen's Elle.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Describe)]
-#[serde(rename = "Micro")]
 pub enum MicroOp {
     /// `[:append k v]`: add an element at the end of the list.
     Append(Key, Value),

@@ -5,13 +5,11 @@ use std::fmt::Write as _;
 use bugs::hunt::{Bug, Cause, Changed, Hunt, Unjudged, is_hunted, judges};
 use bugs::regressions::Failing;
 use indexmap::IndexSet;
-use scenarios::catalog::field_paths::standard;
 use scenarios::format::build_id::program;
 use scenarios::format::escape::file_argument;
 use scenarios::format::schema::Scenario;
 use scenarios::format::validated::ValidScenario;
 use serde_json::{Value, json};
-use sim_core::faults::Fault;
 use sim_core::types::number::{counted, number};
 
 use crate::terminal::phrases;
@@ -177,11 +175,12 @@ impl Report<'_> {
         let mut text = String::new();
         let faults = bug.capsule.loaded.scenario.faults.iter();
         let added = faults.filter(|line| !self.loaded.scenario.faults.contains(line));
-        let kinds: IndexSet<_> = added.map(|line| fault_name(&line.fault)).collect();
+        let kinds: IndexSet<_> = added.map(|line| line.fault.name()).collect();
         if !kinds.is_empty() {
             let _ = writeln!(text, "    added to faults: {}", Vec::from_iter(kinds).join(", "));
         }
-        let added = bug.capsule.loaded.scenario.interventions.iter().skip(self.loaded.scenario.interventions.len());
+        let added =
+            bug.capsule.loaded.scenario.interventions.iter().skip(self.loaded.scenario.interventions.len());
         let messages = added.filter(|change| change.message().is_some()).count();
         if messages > 0 {
             let _ =
@@ -334,12 +333,6 @@ impl Report<'_> {
         }
         document
     }
-}
-
-/// Returns the name of a fault's kind as the manual writes it.
-fn fault_name(fault: &Fault) -> String {
-    const PARENT: &str = "faults[0].fault.";
-    standard(&format!("{PARENT}{}", fault.name())).replace(PARENT, "")
 }
 
 fn first_of(names: &[String]) -> String {

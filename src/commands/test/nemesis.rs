@@ -16,7 +16,8 @@ pub fn faults(chosen: &[Nemesis], interval: SimDuration, nodes: u32) -> Vec<Plan
         let kinds = kinds(*nemesis, nodes);
         // Maelstrom's partitions never overlap. A quiet period holds for all faults, so it would starve other kinds.
         let is_alone = chosen.iter().all(|other| other == nemesis);
-        let (quiet_period, turns) = if is_alone { (SimDuration::ms(1), 1.0) } else { (SimDuration::ZERO, 2.0) };
+        let (quiet_period, turns) =
+            if is_alone { (SimDuration::ms(1), 1.0) } else { (SimDuration::ZERO, 2.0) };
         if matches!(nemesis, Nemesis::Partition | Nemesis::OneWay) {
             let shape =
                 if *nemesis == Nemesis::OneWay { PartitionShape::Outbound } else { PartitionShape::Halves };

@@ -53,7 +53,8 @@ pub fn build(options: &TestOptions, bin: &str, additions: &Additions<'_>) -> Res
     };
     let mut scenario = Scenario::new(&about, program, nodes, latency(options), options.time_limit);
     // Latency between clients and nodes would hide anomalies.
-    scenario.network.link.latency_by_kind = ["request", "reply"].map(|kind| (kind.into(), Distribution::ZERO)).into();
+    scenario.network.link.latency_by_kind =
+        ["request", "reply"].map(|kind| (kind.into(), Distribution::ZERO)).into();
     scenario.faults = nemesis::faults(&options.nemesis, options.nemesis_interval, nodes);
     if options.rate > 0.0 {
         scenario.clients = clients(options, nodes);

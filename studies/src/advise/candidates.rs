@@ -150,7 +150,8 @@ impl<'a> Design<'a> {
             (Traffic::during_failures(self.requirements), self.requirements);
         let factor = Traffic::stated(self.requirements).weight() / traffic.weight();
         let mut scenario = if factor > 1.0 {
-            let scaled = service_time.times(factor / f64::from(*cores)).min(SCALED_WORK_MAX.max(*service_time));
+            let scaled =
+                service_time.times(factor / f64::from(*cores)).min(SCALED_WORK_MAX.max(*service_time));
             let mut scenario = self.scenario(traffic, scaled)?;
             scenario.cluster.processor.workers = 1;
             scenario
@@ -203,8 +204,11 @@ impl<'a> Design<'a> {
         );
         let mut scenario: Scenario =
             Document::parse(&text, &architecture.name, Scenario::SHAPE, &[])?.read()?;
-        let purpose =
-            if requirements.description.is_empty() { String::new() } else { format!("{}: ", requirements.description) };
+        let purpose = if requirements.description.is_empty() {
+            String::new()
+        } else {
+            format!("{}: ", requirements.description)
+        };
         scenario.description = format!("{purpose}{}", self.label());
         let cluster = &mut scenario.cluster;
         cluster.disk = DiskConfig {

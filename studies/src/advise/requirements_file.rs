@@ -247,7 +247,7 @@ impl Requirements {
         for (field, span, min, max) in [
             ("downtime", self.downtime, SimDuration::ZERO, SPAN_MAX),
             ("data_loss", self.data_loss, SimDuration::ZERO, SPAN_MAX),
-            ("promotion", self.promotion_time, SimDuration::secs(20), SPAN_MAX),
+            ("promotion_time", self.promotion_time, SimDuration::secs(20), SPAN_MAX),
             ("zone_rtt", self.zone_rtt, SimDuration::ZERO, second),
         ] {
             if !(min..=max).contains(&span) {

@@ -83,7 +83,8 @@ impl Runner<'_, '_> {
         let tested = &self.study.plan.candidates[candidate];
         // Change the description so that these runs get separate entries in the run log.
         let description = format!("{}, with final reads", tested.loaded.scenario.description);
-        let scenario = ValidScenario::of(&tested.label, Scenario { description, ..tested.loaded.scenario.clone() });
+        let scenario =
+            ValidScenario::of(&tested.label, Scenario { description, ..tested.loaded.scenario.clone() });
         let seeds = Seeds::all(self.study.plan.seeds.clone());
         let spacing = SimDuration::ms(20).max(self.requirements.service_time.times(10.0));
         let readings: Vec<(RunKey, RunSummary)> =

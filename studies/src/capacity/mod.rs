@@ -139,7 +139,7 @@ impl CapacityPlan<'_> {
         let mut lines = bursts::spent(&fields);
         found.has_bursts = !lines.is_empty();
         found.may_hide_bursts = bursts::may_hide(&fields);
-        lines.extend(["faults=[]", "checks=[]", "shows=[]", "expect=Holds"].map(String::from));
+        lines.extend(["faults=[]", "checks=[]", "demonstrates=[]", "expect=Holds"].map(String::from));
         let healthy = self.loaded.with(&lines)?;
         let largest = healthy.with(&scaled_out(&components))?;
         let pilot = self.outcome(largest.clone(), SimDuration::ZERO, self.seeds.start)?;

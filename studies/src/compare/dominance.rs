@@ -20,7 +20,7 @@ use crate::harm::is_within_margin;
 /// Default indifference margin: a relative gain below this does not justify a larger system.
 pub const MARGIN: f64 = 0.02;
 
-/// Serializes a candidate's scenario without `about` and `shows`, which do not affect the system.
+/// Serializes a candidate's scenario without `description` and `demonstrates`, which do not affect the system.
 fn settings(loaded: &ValidScenario) -> Value {
     let plain = Scenario { description: String::new(), demonstrates: Vec::new(), ..loaded.scenario.clone() };
     serde_json::to_value(plain).unwrap_or_default()
@@ -81,7 +81,7 @@ fn member_grows(member: &Member, a: &Value, b: &Value) -> bool {
     let amount =
         |value: &Value| value.as_f64().or_else(|| Some(value.as_str()?.parse::<Bandwidth>().ok()?.get()));
     match (amount(a), amount(b)) {
-        (Some(a), Some(b)) if member.is_size() => a < b,
+        (Some(a), Some(b)) if member.is_size => a < b,
         _ => grows(member.shape, a, b),
     }
 }

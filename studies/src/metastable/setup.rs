@@ -252,7 +252,7 @@ fn default_duration(base: &Scenario) -> Result<Parameter, ScenarioError> {
         high = high.min(base.run.duration.0.saturating_sub(at.0) as f64);
     }
     let low = (span.0 as f64 / 100.0).min(high / 2.0).max(1.0);
-    Ok(parameter(format!("faults[{i}].lasts.Fixed"), low, high, Unit::Time, 2))
+    Ok(parameter(format!("faults[{i}].duration.Fixed"), low, high, Unit::Time, 2))
 }
 
 /// Returns the default load range: 25% to 125% of the first client group's rate, if it is open-loop.
@@ -266,6 +266,7 @@ fn default_load(base: &Scenario) -> Option<Parameter> {
 /// Returns the default recovery condition: at least 95% availability in the quiet period, or after all faults if there
 /// is no quiet period.
 fn default_recovery(base: &Scenario) -> Result<Requirement, ScenarioError> {
-    let metric = if base.run.quiet_period > SimDuration::ZERO { "availability_calm" } else { "availability_after" };
+    let metric =
+        if base.run.quiet_period > SimDuration::ZERO { "availability_calm" } else { "availability_after" };
     format!("{metric}>=0.95").parse().or_else(refuse)
 }

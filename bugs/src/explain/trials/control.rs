@@ -131,7 +131,11 @@ fn reseeded(scenario: &Scenario, from: SimDuration, seed: u64, round: u64) -> Sc
             *seed = seed.wrapping_add(round + 1);
         }
     }
-    scenario.interventions.push(Change::Reseed { entity: Entity::All, from, seed: seed.wrapping_add(round + 1) });
+    scenario.interventions.push(Change::Reseed {
+        entity: Entity::All,
+        from,
+        seed: seed.wrapping_add(round + 1),
+    });
     scenario
 }
 

@@ -249,7 +249,8 @@ fn without_duplicate(runner: &mut Runner<'_>, again: &Line) -> Option<Pair> {
     let own = duplication(run, again)?;
     let mut base = runner.base.clone();
     remove_duplicates(&mut base);
-    base.interventions.extend(run.lines.iter().filter_map(|line| duplication(run, line)).take(DUPLICATES_MAX));
+    base.interventions
+        .extend(run.lines.iter().filter_map(|line| duplication(run, line)).take(DUPLICATES_MAX));
     let omit = |scenario: &mut Scenario| scenario.interventions.retain(|other| *other != own);
     runner.repeats(&base).then(|| Pair::new(base, again.at, omit))
 }

@@ -56,7 +56,6 @@ pub struct Liar {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Describe)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "Lie")]
 pub enum ByzantineBehavior {
     /// Sends nothing.
     Silence,
@@ -113,7 +112,7 @@ impl Pbft {
     pub fn check(&self, nodes: u32) -> Result<(), (String, String)> {
         let fail = |field: &str, reason: String| Err((field.to_string(), reason));
         if !(1..=FAULTY_MAX).contains(&self.f) {
-            return fail("faulty", format!("1 to {FAULTY_MAX}, found {}", self.f));
+            return fail("f", format!("1 to {FAULTY_MAX}, found {}", self.f));
         }
         let replicas = self.replicas();
         let (min, max) = (self.f + 1, 3 * FAULTY_MAX + 1);
@@ -127,7 +126,7 @@ impl Pbft {
         }
         if nodes <= replicas {
             let (field, formula) =
-                if self.replicas.is_some() { ("replicas", "") } else { ("faulty", "3 * f + 1 = ") };
+                if self.replicas.is_some() { ("replicas", "") } else { ("f", "3 * f + 1 = ") };
             let reason = format!(
                 "a cluster of {} nodes at least: {formula}{replicas} replicas, and the libraries of clients; \
                  found {nodes}",
@@ -136,7 +135,7 @@ impl Pbft {
             return fail(field, reason);
         }
         for (i, liar) in self.byzantine.iter().enumerate() {
-            let field = format!("liars[{i}].replica");
+            let field = format!("byzantine[{i}].replica");
             if liar.replica >= replicas {
                 return fail(&field, format!("a replica, 0 to {}, found {}", replicas - 1, liar.replica));
             }
@@ -147,7 +146,7 @@ impl Pbft {
                 );
             }
         }
-        for (field, length) in [("resend", self.client_timeout), ("timeout", self.timeout)] {
+        for (field, length) in [("client_timeout", self.client_timeout), ("timeout", self.timeout)] {
             if length < MIN_DURATION {
                 return fail(field, format!("{MIN_DURATION} at least, found {length}"));
             }
@@ -157,7 +156,7 @@ impl Pbft {
                 "{CHECKPOINT_MIN} at least, or replicas wait for checkpoints all the time; found {}",
                 self.checkpoint_period
             );
-            return fail("checkpoint", reason);
+            return fail("checkpoint_period", reason);
         }
         Ok(())
     }

@@ -92,7 +92,7 @@ impl LockService {
             return fail("fencing", reason.into());
         }
         if self.servers > 1 && !self.compare_and_set {
-            return fail("compares", "must be true with several lock servers".into());
+            return fail("compare_and_set", "must be true with several lock servers".into());
         }
         if self.refresh < MIN_REFRESH {
             return fail("refresh", format!("{MIN_REFRESH} at least, found {}", self.refresh));

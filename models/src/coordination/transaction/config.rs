@@ -97,7 +97,6 @@ pub enum Publish {
 /// Moment at which a client receives its reply.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "Answers")]
 pub enum ReplyPoint {
     /// When all services have done their part, or one has refused.
     #[default]
@@ -121,7 +120,6 @@ pub struct IdempotencyKeys {
 /// Moment at which a key is stored.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "Stored")]
 pub enum KeyWritePoint {
     /// Atomically with its order. If the order fails, the key is released.
     #[default]
@@ -183,14 +181,14 @@ impl Transactions {
                 ),
             );
         }
-        for (field, length) in [("timeout", self.timeout), ("repeat", self.retry_interval)] {
+        for (field, length) in [("timeout", self.timeout), ("retry_interval", self.retry_interval)] {
             if length < MIN_DURATION {
                 return fail(field, format!("{MIN_DURATION} at least, found {length}"));
             }
         }
         if self.replies_early() && self.refusal_rate.get() > 0.0 {
             return fail(
-                "refusals",
+                "refusal_rate",
                 "0% with reply: AtOnce, because the client has its reply before a service refuses".into(),
             );
         }

@@ -58,7 +58,6 @@ pub enum Kind {
 /// Content of the messages between nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "Sends")]
 pub enum DeltaMode {
     /// The whole state.
     States,
@@ -69,7 +68,6 @@ pub enum DeltaMode {
 /// Protocol that spreads updates.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "Via")]
 pub enum Dissemination {
     /// Each node sends to random nodes until they have acknowledged the update.
     #[default]
@@ -111,7 +109,7 @@ impl Crdt {
     pub fn check(&self, nodes: u32) -> Result<(), (String, String)> {
         let fail = |field: &str, reason: String| Err((field.to_string(), reason));
         if self.interval == SimDuration::ZERO {
-            return fail("every", "must be longer than 0".into());
+            return fail("interval", "must be longer than 0".into());
         }
         if self.fanout == 0 || (self.fanout >= nodes && nodes > 1) {
             return fail(
@@ -120,33 +118,37 @@ impl Crdt {
             );
         }
         if self.delta_buffer == 0 {
-            return fail("keep", "1 at least".into());
+            return fail("delta_buffer", "1 at least".into());
         }
         match (self.dissemination, self.mode) {
             (Dissemination::Push, _) => {}
             (Dissemination::Rumor { .. } | Dissemination::Plumtree { .. }, DeltaMode::States) => {
-                return fail("via", "Rumor and Plumtree spread deltas; set `mode: Deltas`".into());
+                return fail("dissemination", "Rumor and Plumtree spread deltas; set `mode: Deltas`".into());
             }
             (Dissemination::Plumtree { tree, .. }, _) => {
                 if nodes < 2 {
-                    return fail("via", "a broadcast needs at least 2 nodes".into());
+                    return fail("dissemination", "a broadcast needs at least 2 nodes".into());
                 }
-                tree.check().map_err(|(path, reason)| (format!("via.Plumtree.tree.{path}"), reason))?;
+                tree.check()
+                    .map_err(|(path, reason)| (format!("dissemination.Plumtree.tree.{path}"), reason))?;
             }
             (Dissemination::Rumor { stop_rule: StopRule::Coin { k }, .. }, _)
                 if !(k >= 1.0 && k.is_finite()) =>
             {
-                return fail("via", format!("k is a number of 1 or more, found {k}"));
+                return fail("dissemination", format!("k is a number of 1 or more, found {k}"));
             }
             (Dissemination::Rumor { stop_rule: StopRule::Counter { k: 0, .. }, .. }, _) => {
-                return fail("via", "k is 1 or more".into());
+                return fail("dissemination", "k is 1 or more".into());
             }
             (Dissemination::Rumor { .. }, _) => {}
             (Dissemination::AntiEntropy(_), DeltaMode::Deltas) => {
-                return fail("via", "AntiEntropy exchanges whole states; set `mode: States`".into());
+                return fail(
+                    "dissemination",
+                    "AntiEntropy exchanges whole states; set `mode: States`".into(),
+                );
             }
             (Dissemination::AntiEntropy(compare), _) => {
-                compare.check().map_err(|reason| ("via".to_string(), reason))?
+                compare.check().map_err(|reason| ("dissemination".to_string(), reason))?
             }
         }
         Ok(())

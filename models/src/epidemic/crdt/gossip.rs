@@ -76,7 +76,11 @@ impl CrdtNode {
     /// Returns the method by which nodes compare their states: the configured one for `AntiEntropy`, and a single
     /// checksum for all other protocols.
     fn comparison(&self) -> Compare {
-        if let Dissemination::AntiEntropy(compare) = self.crdt.dissemination { compare } else { Compare::Checksum }
+        if let Dissemination::AntiEntropy(compare) = self.crdt.dissemination {
+            compare
+        } else {
+            Compare::Checksum
+        }
     }
 
     /// Returns each object's position in the Merkle tree and its hash.

@@ -90,7 +90,7 @@ impl Model for Crdt {
             Knob::scaled("interval", self.interval, [0.5]),
             Knob::new("fanout", [self.fanout.saturating_add(1)]),
             // A small buffer of deltas makes a node fall back on its whole state.
-            Knob::new("keep", [1, 4]),
+            Knob::new("delta_buffer", [1, 4]),
         ]
     }
 

@@ -152,7 +152,8 @@ impl Node for AntiEntropyNode {
         let number = initial_id(ctx.rng());
         let phase = ctx.rng().unit();
         ctx.arm(Timer::Compare, shared.settings.interval.times(phase));
-        if let Some(gap) = shared.settings.write_interval.filter(|_| ctx.me().raw() < shared.settings.writers) {
+        if let Some(gap) = shared.settings.write_interval.filter(|_| ctx.me().raw() < shared.settings.writers)
+        {
             ctx.arm(Timer::Write, gap.times(phase));
         }
         AntiEntropyNode {
@@ -359,10 +360,10 @@ impl Model for AntiEntropy {
             return fail("interval", "more than 0");
         }
         if self.write_interval == Some(SimDuration::ZERO) {
-            return fail("writes", "more than 0; leave it out for never");
+            return fail("write_interval", "more than 0; leave it out for never");
         }
         if self.entry_size.0 == 0 || self.entry_size.0 > 1 << 24 {
-            return fail("entry", "from 1B to 16MiB");
+            return fail("entry_size", "from 1B to 16MiB");
         }
         if self.compare != Compare::Full && self.exchange != Exchange::PushPull {
             return fail(

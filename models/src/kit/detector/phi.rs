@@ -43,7 +43,6 @@ pub struct Phi {
 /// Assumed distribution of the intervals between heartbeats.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "Law")]
 pub enum IntervalDistribution {
     /// Normal, as in the paper.
     Normal,
@@ -66,7 +65,7 @@ impl Phi {
             return Err(("window", "at least 1 gap".into()));
         }
         if self.first_heartbeat_estimate == SimDuration::ZERO {
-            return Err(("first", "more than 0".into()));
+            return Err(("first_heartbeat_estimate", "more than 0".into()));
         }
         Ok(())
     }
@@ -293,7 +292,8 @@ mod tests {
             (IntervalDistribution::Logistic, Some(true), 10_000..30_000),
             (IntervalDistribution::Exponential, None, 18_000..19_000),
         ] {
-            let (window, first_heartbeat_estimate, acceptable_pause) = (1000, SimDuration::secs(1), SimDuration::ZERO);
+            let (window, first_heartbeat_estimate, acceptable_pause) =
+                (1000, SimDuration::secs(1), SimDuration::ZERO);
             let settings = Phi {
                 threshold: 8.0,
                 window,
@@ -308,7 +308,10 @@ mod tests {
                 intervals.observe(SimDuration::secs(gap));
             }
             let patience = intervals.timeout().0 / 1_000_000;
-            assert!(seen_after_ms.contains(&patience), "{distribution:?} {learn_from_outages:?}: {patience} ms");
+            assert!(
+                seen_after_ms.contains(&patience),
+                "{distribution:?} {learn_from_outages:?}: {patience} ms"
+            );
         }
     }
 

@@ -203,7 +203,7 @@ impl Model for PartitionedLog {
 
     fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
         if let Some(rate) = self.background_rate.filter(|rate| rate.get() > 1e8) {
-            return Err(("background".into(), format!("at most 100000000/s, found {rate}")));
+            return Err(("background_rate".into(), format!("at most 100000000/s, found {rate}")));
         }
         self.check(cluster.nodes)
     }

@@ -59,7 +59,8 @@ impl Node for Broker {
             }
             Queue::Classic { promote, synchronise, net_ticktime } => {
                 let (promote_on_shutdown, brokers) = (Promote::WhenSynced, shared.brokers);
-                let config = MirrorConfig { promote, promote_on_shutdown, synchronise, tick: net_ticktime, brokers };
+                let config =
+                    MirrorConfig { promote, promote_on_shutdown, synchronise, tick: net_ticktime, brokers };
                 let (mirrors, tasks) = Mirrors::boot(&config, shared.files(), ctx);
                 ctx.status(if mirrors.is_leader() { "leader" } else { "follower" }, mirrors.epoch());
                 (QueueReplication::Classic(Box::new(mirrors)), tasks)

@@ -169,7 +169,8 @@ impl TaskQueue {
 
     /// Returns the interval at which a worker reports its deliveries to its broker.
     pub(super) fn report_interval(&self) -> SimDuration {
-        let shortest = self.visibility_timeout.map_or(self.session_timeout, |timeout| timeout.min(self.session_timeout));
+        let shortest =
+            self.visibility_timeout.map_or(self.session_timeout, |timeout| timeout.min(self.session_timeout));
         SimDuration(shortest.0 / 4).min(MAX_REPORT_INTERVAL)
     }
 
@@ -208,19 +209,22 @@ impl TaskQueue {
             return fail("work", reason);
         }
         if let Err(reason) = self.redelivery().check_backoff() {
-            return fail("retry", reason);
+            return fail("backoff", reason);
         }
-        let net_ticktime = if let Queue::Classic { net_ticktime, .. } = self.queue { net_ticktime } else { minute() };
+        let net_ticktime =
+            if let Queue::Classic { net_ticktime, .. } = self.queue { net_ticktime } else { minute() };
         let timeout = self.visibility_timeout.unwrap_or(minute());
-        for (field, length) in
-            [("heartbeat", self.session_timeout), ("visibility_timeout", timeout), ("queue", net_ticktime)]
-        {
+        for (field, length) in [
+            ("session_timeout", self.session_timeout),
+            ("visibility_timeout", timeout),
+            ("queue", net_ticktime),
+        ] {
             if length < MIN_TIMEOUT {
                 return fail(field, format!("{MIN_TIMEOUT} at least, found {length}"));
             }
         }
         if self.extend_visibility && self.visibility_timeout.is_none() {
-            return fail("extend", "requires visibility_timeout".into());
+            return fail("extend_visibility", "requires visibility_timeout".into());
         }
         Ok(())
     }

@@ -166,7 +166,7 @@ impl Model for TaskQueue {
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
         let mut knobs = vec![Knob::scaled("session_timeout", self.session_timeout, SOONER)];
         if let Queue::Classic { net_ticktime, .. } = self.queue {
-            knobs.push(Knob::scaled("queue.Classic.tick", net_ticktime, SOONER));
+            knobs.push(Knob::scaled("queue.Classic.net_ticktime", net_ticktime, SOONER));
         }
         knobs
     }

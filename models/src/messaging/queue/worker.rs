@@ -191,7 +191,8 @@ impl Worker {
                 self.jobs.insert(delivery, Job { value, fails: false, tries: 0 });
                 continue;
             }
-            let (work, failed) = (settings.work.sample(ctx.rng()), ctx.rng().chance(settings.failure_rate.get()));
+            let (work, failed) =
+                (settings.work.sample(ctx.rng()), ctx.rng().chance(settings.failure_rate.get()));
             let poison = u64::from(settings.poison);
             let fails = failed || poison > 0 && delivery.0 % poison == poison - 1;
             if self.jobs.is_empty() {

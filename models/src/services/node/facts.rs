@@ -23,7 +23,10 @@ impl ServiceNode {
         let mut instance = Instance::new(part.name);
         match (&self.role, &part.kind) {
             (Role::Server(server), PartKind::Service(spec, _)) => {
-                instance = instance.workers(spec.workers).queue_capacity(spec.queue_capacity).stopped(server.is_down());
+                instance = instance
+                    .workers(spec.workers)
+                    .queue_capacity(spec.queue_capacity)
+                    .stopped(server.is_down());
                 if let Some(endpoints) = &part.endpoints {
                     let machine = endpoints.machine(self.caller.me.index() as u32 - part.first);
                     instance = instance.ready(machine.ready.is_some());

@@ -105,7 +105,9 @@ impl Assembler<'_, '_> {
             Step::Saga(stages) => self.saga(stages),
             Step::Call(edge) | Step::Publish(edge) => self.calls(std::slice::from_ref(edge), 1, None),
             Step::All { calls, required } => self.calls(calls, 1, *required),
-            Step::Spread { call, copies, required } => self.calls(std::slice::from_ref(call), *copies, *required),
+            Step::Spread { call, copies, required } => {
+                self.calls(std::slice::from_ref(call), *copies, *required)
+            }
             Step::Maybe(chance, inner) => self.ahead_of(|this| {
                 this.steps(inner);
                 Op::Chance(chance.get(), this.here())

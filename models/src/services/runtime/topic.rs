@@ -127,7 +127,8 @@ impl Topic {
         ctx: &mut Ctx<'_>,
     ) -> bool {
         let full = |queue: &SubscriptionQueue| {
-            spec.queue_capacity.is_some_and(|capacity| queue.len() - queue.in_flight as usize >= capacity as usize)
+            spec.queue_capacity
+                .is_some_and(|capacity| queue.len() - queue.in_flight as usize >= capacity as usize)
         };
         if self.queues.iter().any(full) {
             ctx.mark("topic full");

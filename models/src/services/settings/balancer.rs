@@ -253,10 +253,10 @@ impl BalancerConfig {
     /// Returns the invalid field and the reason.
     pub fn validate(&self, instances: u32) -> Result<(), (&'static str, String)> {
         match self.algorithm {
-            Choice::BestOf(0) => return Err(("choose", "BestOf: at least 1".into())),
-            Choice::Range { keys: 0 } => return Err(("choose", "keys: at least 1".into())),
+            Choice::BestOf(0) => return Err(("algorithm", "BestOf: at least 1".into())),
+            Choice::Range { keys: 0 } => return Err(("algorithm", "keys: at least 1".into())),
             Choice::ConsistentHash { virtual_nodes: 0, .. } => {
-                return Err(("choose", "virtual_nodes: at least 1 for each instance".into()));
+                return Err(("algorithm", "virtual_nodes: at least 1 for each instance".into()));
             }
             Choice::ConsistentHash { virtual_nodes, .. }
                 if u64::from(virtual_nodes) * u64::from(instances) > POINTS_MAX =>
@@ -264,11 +264,11 @@ impl BalancerConfig {
                 let reason = format!(
                     "virtual_nodes: at most {POINTS_MAX} on the whole ring; {instances} instances with {virtual_nodes} each"
                 );
-                return Err(("choose", reason));
+                return Err(("algorithm", reason));
             }
             Choice::ConsistentHash { bound: Some(bound), .. } if !(bound.is_finite() && bound > 1.0) => {
                 let reason = format!("bound: a finite number above 1, as 1 is an even share; found {bound}");
-                return Err(("choose", reason));
+                return Err(("algorithm", reason));
             }
             _ => {}
         }
@@ -362,11 +362,11 @@ mod tests {
     #[test]
     fn nonsense_is_refused_with_its_field() {
         for (text, field) in [
-            ("(choose: BestOf(0))", "choose"),
-            ("(choose: ConsistentHash(points: 0))", "choose"),
-            ("(choose: ConsistentHash(points: 1000000000))", "choose"),
-            ("(choose: ConsistentHash(points: 10, bound: Some(-5.0)))", "choose"),
-            ("(choose: ConsistentHash(points: 10, bound: Some(0.1)))", "choose"),
+            ("(choose: BestOf(0))", "algorithm"),
+            ("(choose: ConsistentHash(points: 0))", "algorithm"),
+            ("(choose: ConsistentHash(points: 1000000000))", "algorithm"),
+            ("(choose: ConsistentHash(points: 10, bound: Some(-5.0)))", "algorithm"),
+            ("(choose: ConsistentHash(points: 10, bound: Some(0.1)))", "algorithm"),
             ("(outliers: Some((failures: 0, eject_for: \"1s\", at_most: 0.5)))", "outliers"),
             ("(outliers: Some((failures: 1, eject_for: \"0s\", at_most: 0.5)))", "outliers"),
             ("(outliers: Some((failures: 1, eject_for: \"1s\", at_most: 0)))", "outliers"),

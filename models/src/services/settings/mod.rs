@@ -313,7 +313,6 @@ pub enum Threads {
 /// further calls after its deadline.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "Abandoned")]
 pub enum OnCancel {
     /// The instance completes the request.
     #[default]
@@ -349,7 +348,7 @@ pub struct Cores {
 /// as long, up to 50 times.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "Strain")]
+#[describe(alias = "Strain")]
 pub struct Slowdown {
     /// Number of requests at which an instance is saturated, at least 1.
     #[serde(alias = "full")]

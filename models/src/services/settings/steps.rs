@@ -292,7 +292,7 @@ impl Step {
             Step::Try { steps, otherwise } => {
                 vec![(".steps".into(), steps), (".otherwise".into(), otherwise)]
             }
-            Step::Cached { on_miss, .. } => vec![(".miss".into(), on_miss)],
+            Step::Cached { on_miss, .. } => vec![(".on_miss".into(), on_miss)],
             Step::WriteBack { write, .. } => vec![(".write".into(), write)],
             Step::Flag { on, off, .. } => vec![(".on".into(), on), (".off".into(), off)],
             Step::OneOf(choices) => {

@@ -140,10 +140,10 @@ impl Subscription {
             return refuse(format!("{path}.name"), "must not be empty");
         }
         if self.concurrency == 0 {
-            return refuse(format!("{path}.at_once"), "at least 1");
+            return refuse(format!("{path}.concurrency"), "at least 1");
         }
         if self.delivery_window.is_some_and(|(from, until)| from == until || from.max(until) > DAY) {
-            return refuse(format!("{path}.hours"), "two different times within a day");
+            return refuse(format!("{path}.delivery_window"), "two different times within a day");
         }
         if self.attempts == Some(0) {
             return refuse(format!("{path}.attempts"), "a message is delivered at least once");
@@ -170,7 +170,10 @@ impl Subscription {
             "at least {MIN_BACKOFF}, as there is no limit of attempts: a message that fails each time would be delivered \
              without time going on"
         );
-        refuse(format!("{path}.{}", if self.backoff.is_some() { "backoff" } else { "again_after" }), reason)
+        refuse(
+            format!("{path}.{}", if self.backoff.is_some() { "backoff" } else { "redelivery_delay" }),
+            reason,
+        )
     }
 }
 

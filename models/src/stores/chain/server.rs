@@ -254,7 +254,10 @@ impl Server {
             Task::Copy { after, updates, .. } => {
                 let count = updates.len() as u64;
                 SimDuration(
-                    settings.forward_time.0.saturating_mul((after + count).saturating_sub(self.log.end()).min(count)),
+                    settings
+                        .forward_time
+                        .0
+                        .saturating_mul((after + count).saturating_sub(self.log.end()).min(count)),
                 )
             }
         }

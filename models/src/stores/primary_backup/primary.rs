@@ -202,7 +202,8 @@ impl Database {
         else {
             return true;
         };
-        let responsive = leading.followers.values().filter(|follower| now.since(follower.last_heard) <= max_lag);
+        let responsive =
+            leading.followers.values().filter(|follower| now.since(follower.last_heard) <= max_lag);
         responsive.count() as u32 >= min
     }
 

@@ -327,9 +327,11 @@ impl Quorum {
             return fail("placement", "only Ring places replicas by region (per_region)");
         }
         if !(1..=4096).contains(&self.virtual_nodes) {
-            return fail("points", format!("1 to 4096, found {}", self.virtual_nodes));
+            return fail("virtual_nodes", format!("1 to 4096, found {}", self.virtual_nodes));
         }
-        for (field, length) in [("timeout", self.timeout), ("move_again", self.stream_retry_interval)] {
+        for (field, length) in
+            [("timeout", self.timeout), ("stream_retry_interval", self.stream_retry_interval)]
+        {
             if length < MIN_INTERVAL {
                 return fail(field, format!("{MIN_INTERVAL} at least"));
             }
@@ -346,7 +348,7 @@ impl Quorum {
             return fail("anti_entropy", format!("interval is {MIN_INTERVAL} at least, and depth 1 to 32"));
         }
         if self.tombstone_ttl == Some(SimDuration::ZERO) {
-            return fail("purge", "a length above 0");
+            return fail("tombstone_ttl", "a length above 0");
         }
         self.check_admin(nodes, members)
     }
@@ -372,7 +374,7 @@ impl Quorum {
     fn check_liveness(&self) -> Result<(), FieldError> {
         let Some(liveness) = &self.liveness else { return Ok(()) };
         if liveness.interval < MIN_INTERVAL {
-            return fail("liveness.every", format!("{MIN_INTERVAL} at least"));
+            return fail("liveness.interval", format!("{MIN_INTERVAL} at least"));
         }
         if let Detector::Timeout(silence) = liveness.detector
             && silence <= liveness.interval

@@ -277,7 +277,8 @@ impl QuorumNode {
     /// quorum of both replica sets.
     pub(super) fn is_quorum(&self, op: &PendingOp, level: ConsistencyLevel, nodes: &[Peer]) -> bool {
         let region = self.shared.region(self.me);
-        let stand_ins_count = self.shared.quorum.sloppy.is_some_and(|sloppy| sloppy.hints_count_toward_quorum);
+        let stand_ins_count =
+            self.shared.quorum.sloppy.is_some_and(|sloppy| sloppy.hints_count_toward_quorum);
         let of = |homes: &[Peer]| {
             // A node in neither replica set is a sloppy-quorum substitute.
             let stands_in = |node: &Peer| !(op.replicas.contains(node) || op.extra_replicas.contains(node));

@@ -93,7 +93,11 @@ impl QuorumNode {
         op.contacted.retain(|node| !down.contains(node));
         // Substitutes store little data, so a read uses them only if too few replicas remain.
         let has_quorum = op.is_read_round() && self.is_quorum(op, op.level(), &op.contacted);
-        if self.shared.quorum.sloppy.is_some_and(|sloppy| sloppy.hints_count_toward_quorum || !op.is_read_round())
+        if self
+            .shared
+            .quorum
+            .sloppy
+            .is_some_and(|sloppy| sloppy.hints_count_toward_quorum || !op.is_read_round())
             && !has_quorum
         {
             let others = self.fallbacks(op, down.len(), ctx);

@@ -38,7 +38,8 @@ impl QuorumConfig {
     #[must_use]
     pub fn new(quorum: &Quorum, nodes: u32, regions: Vec<u16>) -> QuorumConfig {
         let mut members: Vec<Peer> = (0..quorum.members.unwrap_or(nodes)).map(Peer::node).collect();
-        let ring = |members: &[Peer]| Ring::new(members, quorum.virtual_nodes).placed(quorum.placement, quorum.n);
+        let ring =
+            |members: &[Peer]| Ring::new(members, quorum.virtual_nodes).placed(quorum.placement, quorum.n);
         let mut rings = vec![ring(&members)];
         for command in &quorum.admin {
             match command.action {

@@ -144,9 +144,9 @@ impl Model for Quorum {
             Knob::nodes([self.n, self.n.saturating_add(2)].into_iter().filter(|_| is_plain)),
             Knob::scaled("timeout", self.timeout, [0.25]),
         ];
-        knobs.extend(is_plain.then(|| Knob::new("points", [1, 4])));
+        knobs.extend(is_plain.then(|| Knob::new("virtual_nodes", [1, 4])));
         if !self.admin.is_empty() {
-            knobs.push(Knob::scaled("move_again", self.stream_retry_interval, [0.25]));
+            knobs.push(Knob::scaled("stream_retry_interval", self.stream_retry_interval, [0.25]));
         }
         if let Some(sloppy) = &self.sloppy {
             knobs.push(Knob::scaled("sloppy.handoff_interval", sloppy.handoff_interval, [0.25]));

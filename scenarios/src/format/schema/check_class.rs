@@ -53,9 +53,10 @@ impl CheckSpec {
             | CheckSpec::Objective { .. }
             | CheckSpec::Share { .. } => CheckClass::Objective,
             CheckSpec::Metric(..) => CheckClass::Metric,
-            CheckSpec::Count(..) | CheckSpec::StableLeader(_) | CheckSpec::Reaches(_) | CheckSpec::Sometimes(_) => {
-                CheckClass::Marks
-            }
+            CheckSpec::Count(..)
+            | CheckSpec::StableLeader(_)
+            | CheckSpec::Reaches(_)
+            | CheckSpec::Sometimes(_) => CheckClass::Marks,
             CheckSpec::Own(custom) => CheckClass::Custom { is_safety: custom.is_safety() },
         }
     }

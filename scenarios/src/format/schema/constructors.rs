@@ -40,6 +40,7 @@ impl Scenario {
             cluster: ClusterSpec::default(),
             network: NetworkSpec::new(Distribution::ZERO),
             clients: Vec::new(),
+            load: Default::default(),
             faults: Vec::new(),
             interventions: Vec::new(),
             run,
@@ -106,6 +107,13 @@ impl RunSpec {
     #[must_use]
     pub fn new(duration: SimDuration) -> RunSpec {
         let none = SimDuration::ZERO;
-        RunSpec { duration, recovery: none, quiet_period: none, drain: none, stop: None, limits: LimitsSpec::default() }
+        RunSpec {
+            duration,
+            recovery: none,
+            quiet_period: none,
+            drain: none,
+            stop: None,
+            limits: LimitsSpec::default(),
+        }
     }
 }

@@ -3,26 +3,16 @@
 use serde::{Deserialize, Serialize};
 use sim_core::clients::load::Arrivals;
 use sim_core::clients::workload::KeyDistribution;
-use sim_core::types::describe::{Member, Shape};
+use sim_core::types::describe::Shape;
 use sim_core::{Describe, FailureRules, Load, Rate, SimDuration};
 
 use super::FILE_SHAPE;
 
-/// The field itself, which the released type `Scenario` cannot have.
-pub(super) const LOAD: Member = Member {
-    name: "load",
-    text: "Traffic into a service graph, by entry point: `{\"api\": \"170/s\", \"api/checkout\": \"5/s\"}`. A name is a \
-           service, proxy, database or topic, with a route after a slash. Its item in `users.calls`, if any, supplies \
-           the policies. Default: none.",
-    shape: Shape::Map(&[String::SHAPE, Traffic::SHAPE]),
-    has_default: true,
-};
-
 /// Requests to one entry point of a service graph. A rate alone, `"170/s"`, or a pattern alone, `Curve(…)`, stands for
 /// traffic with only that field. A list states several kinds of traffic for one entry point.
-#[derive(Clone, Debug, Serialize, Deserialize, Describe)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Traffic {
+pub struct Traffic {
     /// Arrival rate of requests, which do not wait for earlier replies. Either this or `pattern` is required.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rate: Option<Rate>,

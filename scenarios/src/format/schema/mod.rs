@@ -13,8 +13,9 @@ pub(crate) mod load;
 mod model;
 mod model_text;
 pub mod registry;
-mod scenario_text;
 pub(crate) mod teaching;
+
+use std::collections::BTreeMap;
 
 use models::interface::Cluster;
 use models::interface::runtime::RuntimeSpec;
@@ -39,7 +40,7 @@ pub use teaching::FILE_SHAPE;
 
 /// A scenario: system, load, faults and checks.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
-#[serde(deny_unknown_fields, remote = "Self")]
+#[serde(deny_unknown_fields)]
 pub struct Scenario {
     /// Purpose of the scenario, in one sentence. Default: none.
     #[serde(default, alias = "about")]
@@ -55,10 +56,17 @@ pub struct Scenario {
     /// Network between nodes and clients. Default: one data centre, with a log-normal latency (median 250 µs, sigma
     /// 0.4) and no loss.
     // `short_forms` adds the default, so generated text always states the network.
+    #[describe(optional)]
     pub network: NetworkSpec,
     /// Client groups that generate the load. A service graph can use `load` instead. Default: none.
     #[serde(default)]
     pub clients: Vec<ClientConfig>,
+    /// Traffic into a service graph, by entry point: `{"api": "170/s", "api/checkout": "5/s"}`. A name is a service,
+    /// proxy, database or topic, with a route after a slash. Its item in `users.calls`, if any, supplies the policies.
+    /// Default: none.
+    // Empty in a loaded scenario, because `short_forms` turns the entries into `clients`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub load: BTreeMap<String, load::Traffic>,
     /// Faults to inject. Default: none.
     #[serde(default)]
     pub faults: Vec<PlannedFault>,
@@ -443,7 +451,7 @@ impl CheckSpec {
 }
 
 impl Scenario {
-    /// Returns all checks to evaluate: `checks`, then `shows`.
+    /// Returns all checks to evaluate: `checks`, then `demonstrates`.
     pub fn all_checks(&self) -> impl Iterator<Item = &CheckSpec> {
         self.checks.iter().chain(&self.demonstrates)
     }
@@ -451,7 +459,7 @@ impl Scenario {
     /// Returns all checks to evaluate, each with its path in the file, such as `checks[0]`.
     pub(crate) fn checks_with_paths(&self) -> impl Iterator<Item = (String, &CheckSpec)> {
         let paths = |list: &'static str, count| (0..count).map(move |i| format!("{list}[{i}]"));
-        let paths = paths("checks", self.checks.len()).chain(paths("shows", self.demonstrates.len()));
+        let paths = paths("checks", self.checks.len()).chain(paths("demonstrates", self.demonstrates.len()));
         paths.zip(self.all_checks())
     }
 

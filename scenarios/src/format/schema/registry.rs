@@ -131,7 +131,7 @@ pub(crate) struct Entry {
 impl Entry {
     /// Describes the entry as an enum variant that contains its settings, as scenario files write it.
     pub(crate) fn variant(&self) -> Member {
-        Member { name: self.name, text: self.summary, shape: self.shape, has_default: false }
+        Member::new(self.name, self.summary, self.shape)
     }
 }
 
@@ -237,12 +237,8 @@ fn model<M: Model>() -> (Entry, Reader<ModelSpec>) {
 /// Describes a model's settings, with its [`Model::NODE_COUNT`] as the first field.
 fn with_node_count<M: Model>() -> Description {
     let mut description = M::SHAPE.description().expect("a model with a node count is a struct");
-    let field = |count: NodeCount| Member {
-        name: count.name,
-        text: count.text,
-        shape: u32::SHAPE,
-        has_default: true,
-    };
+    let field =
+        |count: NodeCount| Member { has_default: true, ..Member::new(count.name, count.text, u32::SHAPE) };
     description.members =
         M::NODE_COUNT.map(field).into_iter().chain(description.members.iter().copied()).collect();
     description

@@ -77,9 +77,7 @@ fn name_policies(
 /// Applies an override whose path may begin with a service's name, as in `stock.workers=8`.
 fn apply_to_service(document: &mut Document, line: &str) -> Result<(), Box<Diagnostic>> {
     let path = line.split('=').next().unwrap_or(line);
-    let is_field = |name: &str| {
-        FILE_SHAPE.members().iter().any(|own| own.name == name || own.aliases().any(|alias| alias == name))
-    };
+    let is_field = |name: &str| FILE_SHAPE.member(name).is_some();
     let services = document.root().field("model").and_then(|model| model.field("services"));
     let is_service = |name: &&str| !is_field(name) && services.is_some_and(|all| all.field(name).is_some());
     let Some(name) = path.rmatch_indices('.').map(|(dot, _)| &path[..dot]).find(is_service) else {

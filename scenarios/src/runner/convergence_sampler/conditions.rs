@@ -101,7 +101,9 @@ impl Conditions {
     /// Returns each node's group and the number of groups, if the injection stops all messages between groups and no
     /// live node bridges them.
     fn clean_partition(&self, record: &Record, index: usize) -> Option<(Vec<Option<usize>>, usize)> {
-        let Fault::Partition { share, message_kind: None, .. } = record.faults[index].planned()? else { return None };
+        let Fault::Partition { share, message_kind: None, .. } = record.faults[index].planned()? else {
+            return None;
+        };
         let groups = &record.parted.iter().rfind(|parted| parted.fault == index)?.groups;
         let mut group_of = vec![None; self.is_up.len()];
         for (group, peers) in groups.iter().enumerate() {

@@ -51,7 +51,8 @@ impl ReplicaSampler {
     /// Creates the sampler for a scenario. It compares replicas only at the end, unless the scenario has an `Agrees`
     /// check.
     pub(crate) fn of(scenario: &Scenario) -> ReplicaSampler {
-        let checks_agreement = scenario.all_checks().any(|check| matches!(check, CheckSpec::ReplicasConverge(_)));
+        let checks_agreement =
+            scenario.all_checks().any(|check| matches!(check, CheckSpec::ReplicasConverge(_)));
         let often = checks_agreement && scenario.model.get().constants().replicated;
         ReplicaSampler {
             is_periodic: often,

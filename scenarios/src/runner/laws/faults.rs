@@ -129,7 +129,7 @@ fn samples(shape: Shape, span: SimDuration) -> Vec<String> {
 
 /// Returns a sample of every fault, plus a few hand-written variations.
 fn faults(span: SimDuration) -> Vec<Fault> {
-    let more = [format!("Slow(extra: \"{}ns\")", span.0), "Unusual(0)".into(), "Loss(\"0.1%\")".into()];
+    let more = [format!("Slow(extra: \"{}ns\")", span.0), "Buggify(0)".into(), "Loss(\"0.1%\")".into()];
     let texts = samples(Fault::SHAPE, span).into_iter().chain(more);
     // All their fields are optional.
     let texts = texts.map(|text| if text == "Hold" || text == "Reset" { text + "()" } else { text });
@@ -225,7 +225,7 @@ fn check_law(per_model: usize, seeds: u64) {
     for (name, _) in FaultKind::CATALOGUE.iter().filter(|(name, _)| !of_servers.contains(name)) {
         assert!(tally.effective.contains_key(name), "{name} changed no run, so the law says little about it");
     }
-    for name in ["Slow", "ClockBack", "Unusual", "SyncLies", "BitFlips", "Duplicate", "Loss", "Mtu", "Lie"] {
+    for name in ["Slow", "ClockBack", "Buggify", "SyncLies", "BitFlips", "Duplicate", "Loss", "Mtu", "Lie"] {
         assert!(tally.marked.contains_key(name), "{name} was never marked, so the law says little about it");
     }
 }
@@ -304,10 +304,10 @@ fn examples_are_marked_only_if_no_node_can_notice_the_fault() {
     };
     let queue = "TaskQueue(workers: 3, prefetch: 10, work: Fixed(\"100ms\"))";
     assert!(!marked(queue, "[(Enqueue, 1)]", 5, "Slow(factor: 5)"));
-    assert!(marked("Chain()", "[(Read, 1), (Write, 1)]", 4, "Unusual(\"100%\")"));
+    assert!(marked("Chain()", "[(Read, 1), (Write, 1)]", 4, "Buggify(\"100%\")"));
     assert!(marked("Chain()", "[(Read, 1), (Write, 1)]", 4, "ClockBack(\"1h\")"));
     let service = "Service(users: (calls: [(to: \"a\")]), services: {\"a\": (instances: 1, workers: 1, steps: [Work(\"1ms\")])})";
-    assert!(!marked(service, "[(Invoke(0), 1)]", 2, "Lie(how: Forge)"));
+    assert!(!marked(service, "[(Invoke(0), 1)]", 2, "Lie(kind: Forge)"));
 }
 
 #[test]

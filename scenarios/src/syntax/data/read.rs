@@ -1,8 +1,7 @@
 //! Turns plain data into the tree of a typed value. Leaves unknown names and wrong values to the deserializer, so that
 //! all notations have the same errors.
 
-use sim_core::types::describe::{Member, Shape};
-use sim_core::types::describe_notes::Spelling;
+use sim_core::types::describe::{Member, Shape, Spelling};
 
 use super::{has_fields, variant};
 use crate::syntax::error::ParseError;
@@ -212,7 +211,7 @@ fn fields(tag: Option<Name>, mut entries: Vec<(Node, Node)>, shape: Shape) -> Re
         let member = Member::find(&members, &name.text);
         // `value` would reject these two spellings before the tree is standardized.
         if let Some(member) = member.filter(|_| !is_null(&own))
-            && matches!(member.spelling(), Some(Spelling::OnOff | Spelling::Words))
+            && matches!(member.spelling, Some(Spelling::OnOff | Spelling::Words))
             && let Some(kind) = spellings::translate(&own, &member)
         {
             return Ok((name, Node { kind, ..own }));

@@ -66,7 +66,7 @@ fn number(text: &str) -> Value {
 }
 
 fn is_preset(node: &Node, name: &str, shape: Shape) -> bool {
-    let is_own = shape.description().is_some_and(|own| own.name == name || own.alias() == Some(name));
+    let is_own = shape.description().is_some_and(|own| own.is_named(name));
     !is_own && matches!(&node.kind, Kind::Tuple(_, items) if items.is_empty())
 }
 

@@ -304,7 +304,7 @@ impl Core {
         self.notify_before(observer, &SimEvent::Attempt { id, to })?;
         if id.attempt == 1 && self.plan.listens() {
             cold_path();
-            self.check_triggers(TriggerEvent::Asks(id.client), to);
+            self.check_triggers(TriggerEvent::Invokes(id.client), to);
         }
         let token = self.clients.token(client, process, key);
         let token_bytes = token.as_ref().map_or(0, |token| token.len() as u32);

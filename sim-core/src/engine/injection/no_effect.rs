@@ -188,7 +188,7 @@ fn uses_during(fault: &Fault) -> &'static [Activity] {
         Fault::Slow { factor, .. } if *factor > 1.0 => &[Activity::OwnWork],
         Fault::ClockForward(_) | Fault::ClockBack(_) => &[Activity::WallClock],
         Fault::ClockDrift { .. } => &[Activity::WallClock, Activity::Timer],
-        Fault::Buggify(_) => &[Activity::Unusual],
+        Fault::Buggify(_) => &[Activity::Buggify],
         // These report their effects where they happen. A wildcard would call every new fault ineffective.
         Fault::Crash(_) | Fault::Restart | Fault::Slow { .. } | Fault::Errors(_) | Fault::HotKey(_) => &[],
         Fault::Partition { .. }

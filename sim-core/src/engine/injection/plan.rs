@@ -79,10 +79,10 @@ pub(in crate::engine) enum TriggerEvent<'a> {
     Mark(&'a str),
     Boots,
     Crashes,
-    Asks(Peer),
+    Invokes(Peer),
     Sends(&'a str),
     Receives(&'a str),
-    Answers,
+    Replies,
     Syncs,
     Logs(&'a str),
 }
@@ -92,14 +92,14 @@ impl TriggerEvent<'_> {
         match (self, awaited) {
             (TriggerEvent::Becomes(role), Awaited::Becomes(wanted)) => role == wanted,
             (TriggerEvent::Mark(name), Awaited::Mark(wanted)) => name == wanted,
-            (TriggerEvent::Asks(client), Awaited::Invokes(wanted)) => client.to_string() == *wanted,
+            (TriggerEvent::Invokes(client), Awaited::Invokes(wanted)) => client.to_string() == *wanted,
             (TriggerEvent::Sends(kind), Awaited::Sends(wanted))
             | (TriggerEvent::Receives(kind), Awaited::Receives(wanted)) => kind == wanted,
             (TriggerEvent::Logs(line), Awaited::Logs(pattern)) => crate::faults::log_matches(line, pattern),
             (TriggerEvent::Boots, Awaited::Boots)
             | (TriggerEvent::Syncs, Awaited::Syncs)
             | (TriggerEvent::Crashes, Awaited::Crashes)
-            | (TriggerEvent::Answers, Awaited::Replies) => true,
+            | (TriggerEvent::Replies, Awaited::Replies) => true,
             _ => false,
         }
     }

@@ -93,7 +93,10 @@ impl LinkConfig {
         if self.latency_by_kind.is_empty() {
             return &self.latency;
         }
-        self.latency_by_kind.iter().find(|(name, _)| name == kind).map_or(&self.latency, |(_, latency)| latency)
+        self.latency_by_kind
+            .iter()
+            .find(|(name, _)| name == kind)
+            .map_or(&self.latency, |(_, latency)| latency)
     }
 
     /// Returns true if the link needs state between messages: for burst loss, bandwidth or ordering.

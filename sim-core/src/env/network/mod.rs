@@ -41,7 +41,6 @@ pub(crate) use transit::ConnectionKey;
 
 /// Scope of the random streams that decide each message's latency and loss.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
-#[serde(rename = "Draws")]
 pub enum LinkRngScope {
     /// One stream per directed link. The n-th message from a to b gets the same draws, whatever else a sends. Costs one
     /// counter per link in use.

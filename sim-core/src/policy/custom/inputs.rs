@@ -60,12 +60,9 @@ macro_rules! inputs {
         /// The description of each set of inputs, with the decisions that have it.
         pub static INPUTS: [(&[Decision], Description); 6] = [$((
             &[$(Decision::$decision),+],
-            Description::new(stringify!($name), $text.trim_ascii(), false, &[$(Member {
-                name: stringify!($field),
-                text: $about.trim_ascii(),
-                shape: <$type as Input>::SHAPE,
-                has_default: false,
-            }),*]),
+            Description::new(stringify!($name), $text.trim_ascii(), false, &[
+                $(Member::new(stringify!($field), $about.trim_ascii(), <$type as Input>::SHAPE)),*
+            ]),
         )),*];
     };
 }

@@ -44,7 +44,7 @@ fn one(nodes: u32, exchange: Exchange, freely: bool) {
     let model = Rumor {
         exchange,
         pace: if freely {
-            CallSchedule::Freely(Distribution::Uniform {
+            CallSchedule::Asynchronous(Distribution::Uniform {
                 min: SimDuration::ms(500),
                 max: SimDuration::ms(1500),
             })

@@ -30,7 +30,7 @@ pub const ORIGINS: &[(&str, &str, &str)] = &[
     ("Misdirect", "VOPR, moonpool", "misdirected_writes_replace_other_sectors"),
     ("Stale", "Jepsen", "sectors_return_to_what_they_held_when_the_fault_began"),
     ("HotKey", "", "a_skewed_workload_asks_for_one_thing_while_the_fault_lasts"),
-    ("Unusual", "FoundationDB", "the_unusual_is_done_while_the_fault_lasts"),
+    ("Buggify", "FoundationDB", "the_unusual_is_done_while_the_fault_lasts"),
     ("Lie", "", "a_liar_repeats_itself_and_uses_other_names"),
     ("Errors", "", "a_share_of_requests_ends_with_an_error_and_has_no_effect"),
 ];

@@ -22,7 +22,11 @@ pub fn table(of: &Description) -> String {
 
 fn row(name: &str, member: &Member) -> String {
     let of = Some(member.shape.to_string()).filter(|of| !of.is_empty());
-    format!("| `{name}` | {} | {} |\n", of.map(|of| format!("`{of}`")).unwrap_or_default(), cell(member.text))
+    format!(
+        "| `{name}` | {} | {} |\n",
+        of.map(|of| format!("`{of}`")).unwrap_or_default(),
+        cell(&member.documentation())
+    )
 }
 
 /// Escapes a doc comment for a table cell. Removes rustdoc links, which do not work in the book.

@@ -78,7 +78,7 @@ fn types() -> String {
             "\n### {}{}\n\n{}\n\n{}",
             item.name,
             catalog::model_suffix(&item),
-            cell(item.text),
+            cell(&item.documentation()),
             table(&item)
         );
     }

@@ -45,7 +45,6 @@ pub enum Action {
 /// Method of changing the membership.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "Scheme")]
 pub enum MembershipChange {
     /// One server at a time (dissertation §4.1). Each change waits until an entry of the leader's term is committed
     /// (Ongaro's note to the raft-dev list, 2015).

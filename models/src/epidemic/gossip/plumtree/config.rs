@@ -56,7 +56,7 @@ impl Plumtree {
         }
         self.tree.check().map_err(|(path, reason)| (format!("tree.{path}"), reason))?;
         if self.interval == SimDuration::ZERO {
-            return fail("every", "more than 0");
+            return fail("interval", "more than 0");
         }
         if self.origins > nodes {
             return fail("origins", "must not exceed the number of nodes");
@@ -137,10 +137,10 @@ impl Tree {
             return fail("walk_passive", "at most walk_active");
         }
         for (path, span) in [
-            ("shuffle", self.shuffle_interval),
+            ("shuffle_interval", self.shuffle_interval),
             ("keepalive", self.keepalive),
-            ("missing", self.graft_timeout),
-            ("refetch", self.graft_retry_timeout),
+            ("graft_timeout", self.graft_timeout),
+            ("graft_retry_timeout", self.graft_retry_timeout),
         ] {
             if span == SimDuration::ZERO {
                 return fail(path, "more than 0");

@@ -52,7 +52,6 @@ pub enum Exchange {
 /// Schedule of a node's calls.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "Pace")]
 pub enum CallSchedule {
     /// Synchronous cycles: each node calls at every multiple of this length on its own clock. At least 1 µs.
     Cycles(SimDuration),
@@ -77,7 +76,6 @@ pub enum Feedback {
 /// Condition under which a node stops spreading a rumor.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "Interest")]
 pub enum StopRule {
     /// Never stop.
     #[serde(alias = "Kept")]
@@ -148,36 +146,36 @@ impl Rumor {
             );
         }
         if self.hunt_limit > 0 && self.connection_limit.is_none() {
-            return fail("hunts", "requires `connection_limit`: without it no call is rejected".into());
+            return fail("hunt_limit", "requires `connection_limit`: without it no call is rejected".into());
         }
         if self.connection_limit.is_some() && matches!(self.schedule, CallSchedule::Asynchronous(_)) {
-            return fail("connections", "a limit for each cycle needs schedule: Cycles(…)".into());
+            return fail("connection_limit", "a limit for each cycle needs schedule: Cycles(…)".into());
         }
         if self.connection_limit == Some(0) || self.connection_limit.is_some_and(|limit| limit > 60_000) {
-            return fail("connections", "from 1 to 60000; leave it out for any number".into());
+            return fail("connection_limit", "from 1 to 60000; leave it out for any number".into());
         }
         if self.payload.0 == 0 || self.payload.0 > 1 << 30 {
             return fail("payload", "from 1B to 1GiB".into());
         }
         match self.stop_rule {
             StopRule::Coin { k } if !(k.is_finite() && k >= 1.0) => {
-                return fail("interest.Coin.k", format!("a finite number, 1 or more, found {k}"));
+                return fail("stop_rule.Coin.k", format!("a finite number, 1 or more, found {k}"));
             }
-            StopRule::Counter { k: 0, .. } => return fail("interest.Counter.k", "1 or more".into()),
+            StopRule::Counter { k: 0, .. } => return fail("stop_rule.Counter.k", "1 or more".into()),
             StopRule::Counter { resets: true, .. } if self.feedback == Feedback::Blind => {
                 let reason = "without feedback no contact is known to be useful, so nothing resets the count";
-                return fail("interest.Counter.resets", reason.into());
+                return fail("stop_rule.Counter.resets", reason.into());
             }
             _ => {}
         }
         match &self.schedule {
             CallSchedule::Cycles(length) if length.0 < 1000 => {
-                fail("pace", "a cycle lasts at least 1us".into())
+                fail("schedule", "a cycle lasts at least 1us".into())
             }
             CallSchedule::Asynchronous(gap) => match gap.validate() {
-                Err(reason) => fail("pace", reason),
+                Err(reason) => fail("schedule", reason),
                 Ok(()) if gap.mean().is_none_or(|mean| mean == SimDuration::ZERO) => {
-                    fail("pace", "the gaps have a mean above 0".into())
+                    fail("schedule", "the gaps have a mean above 0".into())
                 }
                 Ok(()) => Ok(()),
             },
@@ -202,6 +200,6 @@ impl Rumor {
             "a contact takes {legs} messages of {latency} on average (network.link.latency), which is no less \
              than a cycle of {length}, so it would not finish within the cycle; use longer cycles"
         );
-        Err(("pace".into(), reason))
+        Err(("schedule".into(), reason))
     }
 }

@@ -254,7 +254,11 @@ impl<'g> Survey<'g> {
             }
             Step::All { calls, required } => {
                 let reach = calls.iter().fold(own, |reach, edge| reach.and(self.call(edge)));
-                if required.is_none_or(|required| required as usize == calls.len()) { reach } else { reach.optional() }
+                if required.is_none_or(|required| required as usize == calls.len()) {
+                    reach
+                } else {
+                    reach.optional()
+                }
             }
             Step::Spread { call, required: Some(0), .. } => self.call(call).repeated().optional(),
             Step::Spread { call, .. } => self.call(call).repeated(),

@@ -86,11 +86,9 @@ impl Caller {
         };
         let (to, connection) =
             (&plan.parts[usize::from(plan_edge.to)], &mut out.connections[instance as usize]);
-        let Some(timeout) = plan_edge
-            .spec
-            .connect_timeout
-            .filter(|_| plan_edge.pool.is_none() && !connection.is_open(ctx.now(), plan_edge.spec.idle_timeout))
-        else {
+        let Some(timeout) = plan_edge.spec.connect_timeout.filter(|_| {
+            plan_edge.pool.is_none() && !connection.is_open(ctx.now(), plan_edge.spec.idle_timeout)
+        }) else {
             return self.dispatch(to, plan_edge, edge, attempt, ctx);
         };
         if let Some(round) = connection.wait(attempt) {

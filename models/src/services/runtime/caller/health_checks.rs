@@ -30,8 +30,10 @@ impl Caller {
                 ctx.send(Peer::node(to.first + instance), Message::Probe { edge, round });
             }
         }
-        timers
-            .at(ctx.now() + SimDuration(check.timeout.0.min(check.interval.0)), Wake::ProbeLate { edge, round });
+        timers.at(
+            ctx.now() + SimDuration(check.timeout.0.min(check.interval.0)),
+            Wake::ProbeLate { edge, round },
+        );
         timers.at(ctx.now() + check.interval, Wake::Probe { edge });
     }
 

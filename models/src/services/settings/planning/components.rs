@@ -87,16 +87,24 @@ fn detection_by_caller(edge: &Edge) -> SimDuration {
         Layer::Timeout(timeout) => Some(*timeout),
         _ => None,
     });
-    let health =
-        edge.balancer.health.iter().map(|check| check.interval.times(f64::from(check.unhealthy_threshold) + 1.0));
+    let health = edge
+        .balancer
+        .health
+        .iter()
+        .map(|check| check.interval.times(f64::from(check.unhealthy_threshold) + 1.0));
     timeouts.chain(health).max().unwrap_or_default()
 }
 
 fn autoscaler(name: &str, spec: &ServiceSpec) -> Option<Autoscaler> {
     let range = spec.autoscale.as_ref()?;
     let at_maximum = |field| format!("{}={}", path_of("services", name, field), range.max);
-    let decision =
-        [range.report_interval, range.delay, range.interval, range.up.window.unwrap_or_default(), range.up.cooldown];
+    let decision = [
+        range.report_interval,
+        range.delay,
+        range.interval,
+        range.up.window.unwrap_or_default(),
+        range.up.cooldown,
+    ];
     let start = [range.start.mean().unwrap_or_default(), time_until_ready(spec)];
     Some(Autoscaler {
         at_maximum: ["instances", "autoscale.min"].map(at_maximum).into(),

@@ -105,7 +105,7 @@ pub enum Level {
 /// Scaling behaviour in one direction: stabilisation, cooldown, tolerance and rate limits.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[serde(rename = "Pace")]
+#[describe(alias = "Pace")]
 pub struct ScalingBehavior {
     /// Stabilisation window: scaling up uses the lowest recommendation in this window, and scaling down the highest.
     /// Default: 0 for `up` and 300 s for `down`, as for Kubernetes' `stabilizationWindowSeconds`.
@@ -123,7 +123,6 @@ pub struct ScalingBehavior {
 /// Limit on how fast the number of instances changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "PaceLimit")]
 pub enum ScalingLimit {
     /// At most this many instances per period.
     Instances(u32, SimDuration),
@@ -199,7 +198,7 @@ impl Autoscale {
             return Err(("min", reason.into()));
         }
         self.start.validate().map_err(|reason| ("start", reason))?;
-        for (field, span) in [("every", self.interval), ("reports", self.report_interval)] {
+        for (field, span) in [("interval", self.interval), ("report_interval", self.report_interval)] {
             if span < MIN_INTERVAL {
                 return Err((field, format!("at least {MIN_INTERVAL}")));
             }
@@ -289,7 +288,7 @@ mod tests {
         for (text, field) in [
             ("min: 5, max: 4, rule: Target([Cpu(\"60%\")])", "max"),
             ("min: 0, max: 4, rule: Target([Cpu(\"60%\")])", "min"),
-            ("max: 4, rule: Target([Cpu(\"60%\")]), every: \"0\"", "every"),
+            ("max: 4, rule: Target([Cpu(\"60%\")]), every: \"0\"", "interval"),
             ("max: 4, rule: Target([])", "rule"),
             ("max: 4, rule: Target([Cpu(\"0%\")])", "rule"),
             ("max: 4, rule: Steps(up: [(Queue(10), 0)])", "rule"),

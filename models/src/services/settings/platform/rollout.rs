@@ -158,7 +158,7 @@ impl Rollout {
     /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), (&'static str, String)> {
         if self.interval.is_some_and(|every| every < MIN_INTERVAL) {
-            return Err(("every", format!("at least {MIN_INTERVAL}")));
+            return Err(("interval", format!("at least {MIN_INTERVAL}")));
         }
         if let Strategy::Canary { steps, .. } = &self.strategy
             && let Some(pair) = steps.windows(2).find(|pair| pair[1].0 < pair[0].0)
@@ -175,7 +175,7 @@ impl Rollout {
             return Err(("strategy", "max_surge and max_unavailable: at least one of them above 0".into()));
         }
         if self.version.as_ref().is_some_and(|version| version.requests_until_oom == Some(0)) {
-            return Err(("version.leak", "at least 1".into()));
+            return Err(("version.requests_until_oom", "at least 1".into()));
         }
         match &self.rollback {
             Some(rollback) if rollback.interval < MIN_INTERVAL => {
@@ -224,10 +224,10 @@ mod tests {
     #[test]
     fn nonsense_is_refused_with_its_field() {
         for (text, field) in [
-            ("every: Some(\"0s\")", "every"),
+            ("every: Some(\"0s\")", "interval"),
             ("strategy: Rolling(max_surge: 0, max_unavailable: \"0%\")", "strategy"),
             ("strategy: Canary(steps: [(\"50%\", \"1s\"), (\"20%\", \"1s\")])", "strategy"),
-            ("version: Some((leak: Some(0)))", "version.leak"),
+            ("version: Some((leak: Some(0)))", "version.requests_until_oom"),
             ("rollback: Some((share: 0.9, interval: \"0s\"))", "rollback.interval"),
             ("rollback: Some((share: 0.9, progress_deadline: \"0s\"))", "rollback.progress_deadline"),
         ] {

@@ -215,7 +215,8 @@ impl Envoy {
     pub(in crate::services) fn balancer(&self) -> BalancerConfig {
         // The router applies the thresholds, and tells the balancer each change.
         let second = SimDuration::secs(1);
-        let health = HealthCheck { interval: second, timeout: second, unhealthy_threshold: 1, healthy_threshold: 1 };
+        let health =
+            HealthCheck { interval: second, timeout: second, unhealthy_threshold: 1, healthy_threshold: 1 };
         BalancerConfig {
             algorithm: match self.lb_policy {
                 LbPolicy::RoundRobin => Choice::RoundRobin,

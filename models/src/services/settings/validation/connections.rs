@@ -98,12 +98,12 @@ impl Service {
 /// Checks that a call has no setting which its caller's `connections` override.
 pub(super) fn check_pooled_call(path: &str, call: &Edge, connections: &Connections) -> Result<(), Refusal> {
     if call.connect_timeout.is_some() || call.idle_timeout.is_some() {
-        let field = if call.connect_timeout.is_some() { "connect" } else { "idle" };
+        let field = if call.connect_timeout.is_some() { "connect_timeout" } else { "idle_timeout" };
         return refuse(format!("{path}.{field}"), format!("set it in the `connections` to \"{}\"", call.to));
     }
     let balancer = &call.balancer;
     let per_call = [
-        ("choose", balancer.algorithm.is_by_key()),
+        ("algorithm", balancer.algorithm.is_by_key()),
         ("outliers", balancer.outliers.is_some()),
         ("outlier_detection", balancer.outlier_detection.is_some()),
         ("breaker", balancer.breaker.is_some()),

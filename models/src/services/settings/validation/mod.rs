@@ -208,14 +208,13 @@ impl Service {
             check_pauses(&format!("{path}.pauses"), pauses)?;
         }
         check_platform(self, name, spec).map_err(|(field, reason)| (format!("{path}.{field}"), reason))?;
-        if let Some(i) = (1..spec.discovery.len()).find(|i| spec.discovery[*i].0 < spec.discovery[i - 1].0)
-        {
-            return refuse(format!("{path}.registered[{i}]"), "times must be in ascending order");
+        if let Some(i) = (1..spec.discovery.len()).find(|i| spec.discovery[*i].0 < spec.discovery[i - 1].0) {
+            return refuse(format!("{path}.discovery[{i}]"), "times must be in ascending order");
         }
         for (i, (_, instances)) in spec.discovery.iter().enumerate() {
             if let Some(missing) = instances.iter().find(|instance| **instance >= spec.instances) {
                 let reason = format!("there is no instance {missing}: they are 0 to {}", spec.instances - 1);
-                return refuse(format!("{path}.registered[{i}]"), reason);
+                return refuse(format!("{path}.discovery[{i}]"), reason);
             }
         }
         steps::check_resources(path, spec)?;
@@ -323,11 +322,11 @@ impl Service {
         if edge.connect_timeout.is_none() && kept.is_none() {
             let reason = "required, because closed connections must be reopened";
             if edge.idle_timeout.is_some() {
-                return refuse(format!("{path}.connect"), format!("{reason}: see `idle_timeout`"));
+                return refuse(format!("{path}.connect_timeout"), format!("{reason}: see `idle_timeout`"));
             }
             if spec.keep_alive.is_some() {
                 return refuse(
-                    format!("{path}.connect"),
+                    format!("{path}.connect_timeout"),
                     format!("{reason}: \"{}\" has `keep_alive`", edge.to),
                 );
             }
@@ -403,8 +402,8 @@ fn check_cores(path: &str, cores: Option<Cores>) -> Result<(), Refusal> {
 }
 
 fn check_pauses(path: &str, pauses: &Pauses) -> Result<(), Refusal> {
-    pauses.interval.validate().or_else(|reason| refuse(format!("{path}.every"), reason))?;
-    pauses.duration.validate().or_else(|reason| refuse(format!("{path}.lasts"), reason))?;
+    pauses.interval.validate().or_else(|reason| refuse(format!("{path}.interval"), reason))?;
+    pauses.duration.validate().or_else(|reason| refuse(format!("{path}.duration"), reason))?;
     let (Some(every), Some(lasts)) = (pauses.interval.mean(), pauses.duration.mean()) else { return Ok(()) };
     if every.saturating_add(lasts) < MIN_PAUSE_CYCLE {
         let reason = format!(

@@ -29,7 +29,7 @@ pub(in crate::services) fn check_platform(
     check_cpu(spec)?;
     check_memory(spec)?;
     let manager = spec.autoscale.as_ref().map(|_| "autoscale").or(spec.kubelet_setting());
-    let schedules = [("deploy", spec.deploy.is_some()), ("registered", !spec.discovery.is_empty())];
+    let schedules = [("deploy", spec.deploy.is_some()), ("discovery", !spec.discovery.is_empty())];
     match (manager, schedules.into_iter().find(|(_, is_set)| *is_set)) {
         (Some(manager), Some((field, _))) => refuse(
             field,

@@ -70,13 +70,16 @@ impl Service {
                         self.check_edge(&format!("{at}.calls[{j}]"), edge, false, &spec.connections)?;
                     }
                     if required.is_some_and(|required| required as usize > calls.len()) {
-                        return refuse(format!("{at}.need"), format!("there are only {} calls", calls.len()));
+                        return refuse(
+                            format!("{at}.required"),
+                            format!("there are only {} calls", calls.len()),
+                        );
                     }
                 }
                 Step::Spread { call, copies, required } => {
                     self.check_edge(&format!("{at}.call"), call, false, &spec.connections)?;
                     if required.is_some_and(|required| required > *copies) {
-                        return refuse(format!("{at}.need"), format!("there are only {copies} copies"));
+                        return refuse(format!("{at}.required"), format!("there are only {copies} copies"));
                     }
                 }
                 Step::Refresh(inner) => self.check_steps(spec, &at, inner)?,
@@ -96,7 +99,7 @@ impl Service {
                 Step::Maybe(_, inner) => self.check_steps(spec, &format!("{at}[1]"), inner)?,
                 Step::Cached { cache, on_miss, .. } => {
                     cache.validate().or_else(|reason| refuse(format!("{at}.cache"), reason))?;
-                    self.check_steps(spec, &format!("{at}.miss"), on_miss)?;
+                    self.check_steps(spec, &format!("{at}.on_miss"), on_miss)?;
                 }
                 Step::Apply { .. } | Step::Undo { .. } | Step::Outbox(_) | Step::Lease { .. } => {
                     self.check_transaction_step(spec, &at, step)?;

@@ -1,8 +1,8 @@
 // The facts of `models/src/consensus/pbft/certificates.rs`. A node is its index here, and a request is its digest.
 
-import type { Lie as Behavior, Certificate } from '../../../generated/pbft.ts';
+import type { ByzantineBehavior as Behavior, Certificate } from '../../../generated/pbft.ts';
 
-export type { Certificate, Lie as Behavior, Replies, Sizes, Standing } from '../../../generated/pbft.ts';
+export type { ByzantineBehavior as Behavior, Certificate, Replies, Sizes, Standing } from '../../../generated/pbft.ts';
 
 /** The voter, the view and the request. */
 export type Vote = Certificate['prepares'][number];

@@ -52,7 +52,7 @@ export class Ledger {
   }
 
   behavior(node: number): Behavior | undefined {
-    return this.sizes.liars.find(({ replica }) => replica === node)?.lie;
+    return this.sizes.liars.find(({ replica }) => replica === node)?.behavior;
   }
 
   /** A request's letter, or ∅ for the null request with which a new primary fills a gap. */

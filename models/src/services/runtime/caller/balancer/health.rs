@@ -94,8 +94,9 @@ impl Balancer {
         let min_rate = mean - rate.stdev_factor * libm::sqrt(variance);
         let (mut ejected, all) = (self.ejected(now), self.members().count());
         for seen in &mut self.hosts {
-            let is_outlier =
-                shares.len() >= rate.minimum_hosts as usize && has_enough_calls(seen) && share(seen) < min_rate;
+            let is_outlier = shares.len() >= rate.minimum_hosts as usize
+                && has_enough_calls(seen)
+                && share(seen) < min_rate;
             if is_outlier && rules.may_eject(ejected, all) {
                 seen.eject(rules, now);
                 ejected += 1;

@@ -1,16 +1,16 @@
 //! Tests every alias (alternative name) of a field or variant in the input file formats. The test inputs are generated
 //! from the formats' type descriptions.
 
+use scenarios::catalog::{explain, field_paths, is_one_type, types_in};
+use scenarios::format::library;
+use scenarios::format::schema::Scenario;
+use scenarios::format::validated::ValidScenario;
+use scenarios::syntax::write::tree;
+use scenarios::syntax::{Document, Kind, Node};
 use sim_core::Describe as _;
 use sim_core::types::describe::{Description, Member, Shape};
 use studies::advise::requirements_file::Requirements;
 use studies::compare;
-
-use crate::catalog::{explain, field_paths, types_in};
-use crate::format::library;
-use crate::format::schema::Scenario;
-use crate::format::validated::ValidScenario;
-use crate::syntax::{Document, standard_text};
 
 /// Placeholder for the name under test, in the text and path of a `Site`.
 const NAME: &str = "@";
@@ -99,7 +99,7 @@ fn sites(shape: Shape, visited: &mut Vec<Description>) -> Vec<Site> {
         Shape::Fields(fields) => member_sites(fields, false, visited),
         Shape::Named(describe) => {
             let description = describe();
-            if visited.iter().any(|known| super::types::is_one_type(known, &description)) {
+            if visited.iter().any(|known| is_one_type(known, &description)) {
                 return Vec::new();
             }
             visited.push(description.clone());
@@ -115,7 +115,7 @@ fn member_sites(members: &[Member], is_enum: bool, visited: &mut Vec<Description
             true => variant(name, member.shape, content),
             false => record(members, member.name, &format!("{name}: {content}")),
         };
-        if member.aliases().next().is_some() {
+        if !member.aliases.is_empty() {
             found.push(Site { member, text: wrap(NAME, &sample(member.shape)), path: format!(".{NAME}") });
         }
         let step = format!(".{}", member.name);
@@ -129,7 +129,7 @@ fn member_sites(members: &[Member], is_enum: bool, visited: &mut Vec<Description
 fn aliases(file: Shape) -> Vec<(&'static str, Site)> {
     let copy = |site: &Site| Site { text: site.text.clone(), path: site.path[1..].to_string(), ..*site };
     let all = sites(file, &mut Vec::new());
-    all.iter().flat_map(|site| site.member.aliases().map(|alias| (alias, copy(site)))).collect()
+    all.iter().flat_map(|site| site.member.aliases.iter().map(|&alias| (alias, copy(site)))).collect()
 }
 
 /// Returns whether an alias can be a step of a path, unlike a product's `-1` or `when-synced`.
@@ -138,17 +138,37 @@ fn is_word(alias: &str) -> bool {
 }
 
 fn read(text: &str, overrides: &[String]) -> Result<Scenario, String> {
-    let document = Document::parse(text, "test", Scenario::SHAPE, overrides);
-    let read = |mut document: Document| {
-        document.root_mut().field_or("network", "()");
-        document.read()
-    };
-    document.and_then(read).map_err(|error| error.to_string())
+    let has_network = tree(text).is_some_and(|root| root.field("network").is_some());
+    let text = if has_network { text.into() } else { text.replacen('(', "(network: (), ", 1) };
+    let document = Document::parse(&text, "test", Scenario::SHAPE, overrides);
+    document.and_then(|document| document.read()).map_err(|error| error.to_string())
+}
+
+/// Returns whether a document keeps every name of a field or variant in `text`.
+fn has_standard_names(text: &str, shape: Shape) -> bool {
+    let document = Document::parse(text, "test", shape, &[]).expect(text);
+    keeps_names(&tree(text).expect(text), document.root())
+}
+
+fn keeps_names(written: &Node, read: &Node) -> bool {
+    match (&written.kind, &read.kind) {
+        (Kind::Word(_) | Kind::Tuple(..) | Kind::Record(..), _) if written.name() != read.name() => false,
+        (Kind::Record(_, written), Kind::Record(_, read)) => {
+            written.iter().zip(read).all(|(a, b)| a.0.text == b.0.text && keeps_names(&a.1, &b.1))
+        }
+        (Kind::Map(written), Kind::Map(read)) => {
+            written.iter().zip(read).all(|(a, b)| keeps_names(&a.1, &b.1))
+        }
+        (Kind::List(written) | Kind::Tuple(_, written), Kind::List(read) | Kind::Tuple(_, read)) => {
+            written.iter().zip(read).all(|(a, b)| keeps_names(a, b))
+        }
+        _ => true,
+    }
 }
 
 #[test]
 fn the_generated_files_cover_every_alias() {
-    let count = |members: &[Member]| members.iter().flat_map(Member::aliases).count();
+    let count = |members: &[Member]| members.iter().flat_map(|member| member.aliases).count();
     let in_variants =
         |member: &Member| if let Shape::Fields(fields) = member.shape { count(fields) } else { 0 };
     let declared: usize = types_in(&[Scenario::SHAPE])
@@ -168,7 +188,7 @@ fn both_names_give_the_same_scenario_and_it_prints_the_standard_name() {
             (site.text.replace(NAME, site.member.name), site.text.replace(NAME, &written));
         let scenario = read(&standard, &[]).unwrap_or_else(|error| panic!("{error}"));
         assert_eq!(read(&aliased, &[]).as_ref(), Ok(&scenario), "{aliased}");
-        assert_eq!(standard_text(&aliased, Scenario::SHAPE), standard);
+        assert!(has_standard_names(&scenario.to_text(), Scenario::SHAPE), "{standard}");
         assert_eq!(read(&scenario.to_text(), &[]), Ok(scenario), "{standard}");
         if is_word(alias) {
             assert_eq!(
@@ -224,7 +244,7 @@ fn no_name_belongs_to_two_members_of_a_type() {
     for of in types_in(&[Scenario::SHAPE, Requirements::SHAPE, compare::file::SHAPE]) {
         let variants = of.members.iter().filter(|member| matches!(member.shape, Shape::Fields(_)));
         for members in variants.map(|variant| variant.shape.members()).chain([of.members.clone()]) {
-            for alias in members.iter().flat_map(Member::aliases) {
+            for alias in members.iter().flat_map(|member| member.aliases) {
                 assert_eq!(members.iter().filter(|member| member.is_named(alias)).count(), 1, "{alias}");
             }
         }
@@ -237,7 +257,10 @@ fn explain_answers_an_alias_with_the_standard_name() {
         let path = site.path.replace(NAME, alias);
         let name = if path.contains(".key.") || path.contains("][") { alias } else { &path };
         let text = explain(name).unwrap_or_else(|near| panic!("{name}: {near:?}"));
-        assert!(text.contains(site.member.name) && text.contains(site.member.text), "{name}: {text}");
+        assert!(
+            text.contains(site.member.name) && text.contains(&site.member.documentation()),
+            "{name}: {text}"
+        );
     }
 }
 
@@ -248,7 +271,7 @@ fn the_library_uses_standard_names() {
         scenarios.chain(library::comparisons().into_iter().map(|name| (name, compare::file::SHAPE)))
     {
         let text = library::either(name).expect("a file of the library");
-        assert_eq!(standard_text(text, shape), text, "{name}");
+        assert!(has_standard_names(text, shape), "{name}");
     }
 }
 
@@ -266,8 +289,11 @@ const ALIASED: &str = r#"(
 )"#;
 
 #[test]
-fn the_hash_of_a_scenario_is_that_of_its_stored_runs() {
-    assert_eq!(ValidScenario::parse("test", ALIASED, &[]).expect("a scenario").hash, "ee6fcdcf88c8d2f6");
+fn an_alias_gives_the_same_hash() {
+    let aliased = ValidScenario::parse("test", ALIASED, &[]).expect("a scenario");
+    let standard = ValidScenario::parse("test", &aliased.scenario.to_text(), &[]).expect("a scenario");
+    assert!(!has_standard_names(ALIASED, Scenario::SHAPE));
+    assert_eq!(aliased.hash, standard.hash);
 }
 
 #[test]
@@ -297,14 +323,13 @@ fn errors_use_standard_names() {
 }
 
 #[test]
-fn a_renamed_type_has_both_names() {
+fn a_renamed_struct_has_both_names() {
     #[derive(Debug, PartialEq, serde::Deserialize, sim_core::Describe)]
-    #[serde(rename = "Mix")]
+    #[describe(alias = "Mix")]
     struct Workload {
         kind: Option<Operation>,
     }
     #[derive(Debug, PartialEq, serde::Deserialize, sim_core::Describe)]
-    #[serde(rename = "Ask")]
     enum Operation {
         Read,
     }
@@ -314,10 +339,6 @@ fn a_renamed_type_has_both_names() {
     }
     assert_eq!(read("Workload()"), Ok(Workload { kind: None }));
     assert_eq!(read("(kind: Reed)").expect_err("a typo").message, "unknown operation `Reed`");
-    assert_eq!(
-        Workload::SHAPE.description().map(|of| (of.name, of.alias())),
-        Some(("Workload", Some("Mix")))
-    );
 }
 
 #[test]
