@@ -204,7 +204,7 @@ fn validate_message_kinds(scenario: &Scenario, sent: &[&str]) -> Result<(), Inva
     Ok(())
 }
 
-/// Checks that fault IDs are unique and that `changes` refer to things that exist.
+/// Checks that fault IDs are unique and that `interventions` refer to things that exist.
 fn validate_changes(
     scenario: &Scenario,
     names: impl FnOnce() -> Names,

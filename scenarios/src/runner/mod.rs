@@ -204,7 +204,7 @@ impl Outcome {
         verdicts::violated_keys(&loaded.scenario.clients, &self.record)
     }
 
-    /// Returns a message for each of the scenario's `changes` that never took effect, usually because the scenario was
+    /// Returns a message for each of the scenario's `interventions` that never took effect, usually because the scenario was
     /// edited after the change was recorded.
     #[must_use]
     pub fn unapplied(&self, loaded: &ValidScenario) -> Vec<String> {

@@ -86,7 +86,7 @@ fn appended_list(written: &Scenario, line: &str) -> Option<List> {
 
 /// Returns true if `scenario` is `base` with items appended to its faults, interventions and clients.
 fn extends(scenario: &Scenario, base: &Scenario) -> bool {
-    // A changed run has lost its `shows`.
+    // A changed run has lost its `demonstrates`.
     let mut shortened = Scenario { demonstrates: base.demonstrates.clone(), ..scenario.clone() };
     shortened.faults.truncate(base.faults.len());
     shortened.interventions.truncate(base.interventions.len());

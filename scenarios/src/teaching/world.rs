@@ -30,7 +30,7 @@ pub struct World {
     /// Faults to add, in scenario file syntax.
     #[serde(default)]
     pub faults: Vec<String>,
-    /// Interventions to append to the scenario's `changes`.
+    /// Interventions to append to the scenario's `interventions`.
     #[serde(default)]
     pub changes: Vec<String>,
     /// Client requests to add, each as `TIME NODE [read|write]`.

@@ -15,7 +15,7 @@ pub(crate) struct Router {
     first_contact: u32,
     /// The current node of a sticky or pinned client. With `RoundRobin`, the node used last.
     target: Peer,
-    /// The current node for reads. Used only by `Near`.
+    /// The current node for reads. Used only by `StickyLocal`.
     reads_from: Peer,
 }
 

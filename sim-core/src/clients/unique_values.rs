@@ -3,7 +3,7 @@
 use crate::clients::ClientConfig;
 use crate::clients::workload::Values;
 
-/// Generates unique values by interleaving the integers among clients. Groups with `Values::Apart` share the negative
+/// Generates unique values by interleaving the integers among clients. Groups with `Values::UniqueNegative` share the negative
 /// integers, and all other groups the positive ones.
 #[derive(Clone, Copy)]
 pub(super) struct UniqueValues {

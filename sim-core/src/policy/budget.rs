@@ -50,7 +50,7 @@ pub enum BudgetConfig {
         /// Tokens that a success adds.
         token_ratio: f64,
     },
-    /// Failure-rate limit: no retries while the share of failures among all calls so far exceeds `at_most`.
+    /// Failure-rate limit: no retries while the share of failures among all calls so far exceeds `max_share`.
     FailureRate {
         /// Maximum share of failures: 0.1 for 10%.
         #[serde(alias = "at_most")]

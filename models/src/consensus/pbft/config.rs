@@ -81,11 +81,11 @@ impl Default for Pbft {
     }
 }
 
-/// Lower bound for `resend` and `timeout`, which bounds the number of messages.
+/// Lower bound for `client_timeout` and `timeout`, which bounds the number of messages.
 const MIN_DURATION: SimDuration = SimDuration::ms(1);
-/// Maximum value of `faulty` (f). It is limited because each request takes more than 18 f² messages.
+/// Maximum value of `f`. It is limited because each request takes more than 18 f² messages.
 const FAULTY_MAX: u32 = 33;
-/// Minimum of `checkpoint`.
+/// Minimum of `checkpoint_period`.
 const CHECKPOINT_MIN: u64 = 8;
 
 impl Pbft {

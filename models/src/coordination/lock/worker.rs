@@ -150,7 +150,7 @@ impl Worker {
         self.is_leader_election() || self.job.is_some() || !self.queue.is_empty()
     }
 
-    /// Returns whether the worker believes that it holds the lock. With `steps_down`, the lease must also be unexpired.
+    /// Returns whether the worker believes that it holds the lock. With `self_fence`, the lease must also be unexpired.
     fn may_work(&self, ctx: &Ctx<'_>) -> bool {
         if self.config.settings.self_fence { self.lease.is_held(ctx.now()) } else { self.lease.is_holder() }
     }

@@ -157,7 +157,7 @@ pub(super) const SERVICES: u32 = 3;
 /// The group of each service. Its only node has the suffix 0.
 pub(super) const GROUPS: [&str; SERVICES as usize] = ["orders", "payments", "stock"];
 
-/// Minimum of `timeout` and `repeat`, which bounds the number of messages.
+/// Minimum of `timeout` and `retry_interval`, which bounds the number of messages.
 const MIN_DURATION: SimDuration = SimDuration::ms(10);
 
 impl Transactions {

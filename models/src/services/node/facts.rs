@@ -110,7 +110,7 @@ fn policies_path(part: &Part, edge: usize) -> Option<String> {
         PartKind::Users => Some(format!("model.Service.users.calls[{edge}].policies")),
         PartKind::Service(spec, _) => {
             let own = &part.edges[edge].spec;
-            // A compiled call to a proxy has `cancels` set.
+            // A compiled call to a proxy has `propagate_cancel` set.
             let is_own = |call: &Edge| call == own || *own == Edge { propagate_cancel: true, ..call.clone() };
             let step = spec.steps.iter().position(|step| matches!(step, Step::Call(call) if is_own(call)))?;
             let name = &part.name;

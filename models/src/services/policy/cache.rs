@@ -270,7 +270,7 @@ mod tests {
         weights.into_iter().map(|weight| weight / sum).collect()
     }
 
-    /// Solves for the characteristic time T, at which the expected number of cached entries is `room`. For a key that
+    /// Solves for the characteristic time T, at which the expected number of cached entries is `capacity`. For a key that
     /// is requested with probability p, `presence(p·T)` is the probability that the key is cached.
     fn characteristic(p: &[f64], room: f64, presence: impl Fn(f64) -> f64) -> f64 {
         let (mut low, mut high) = (0.0, 1e12);
@@ -328,7 +328,7 @@ mod tests {
 
     #[test]
     fn least_often_used_comes_near_the_best_there_is() {
-        // LFU's hit rate is at most the sum of the `room` largest request probabilities. LFU approaches this bound
+        // LFU's hit rate is at most the sum of the `capacity` largest request probabilities. LFU approaches this bound
         // slowly, because eviction discards a key's count. After a few hundred thousand lookups, it has closed most of
         // the gap between LRU and the bound.
         for (items, exponent, room) in [(10_000, 0.8, 100), (10_000, 1.0, 1000)] {
@@ -361,7 +361,7 @@ mod tests {
         let config = CacheConfig { ttl, xfetch_beta, ..CacheConfig::new(1) };
         let (mut cache, mut rng) = (Cache::new(config), Rng::from_key(2));
         cache.put(7, SimDuration(100), Time(0));
-        let mut xfetch_beta = |now: u64| {
+        let mut early = |now: u64| {
             let found = (0..20_000).filter(|_| cache.get(7, Time(now), &mut rng) == Lookup::Early).count();
             found as f64 / 20_000.0
         };

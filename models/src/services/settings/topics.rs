@@ -101,7 +101,7 @@ impl TopicSpec {
 }
 
 impl Subscription {
-    /// Creates a subscription that delivers up to `at_once` messages in parallel through `deliver`, with unlimited
+    /// Creates a subscription that delivers up to `concurrency` messages in parallel through `deliver`, with unlimited
     /// retries.
     #[must_use]
     pub fn new(deliver: Edge, concurrency: u32) -> Subscription {

@@ -101,7 +101,7 @@ impl Database {
         }
     }
 
-    /// Sends the primary a confirmation if more entries have reached the stage that `confirm` requires.
+    /// Sends the primary a confirmation if more entries have reached the stage that `ack_at` requires.
     pub(super) fn confirm(&mut self, ctx: &mut Ctx<'_>) {
         let (Some(matched), Some(primary)) = (self.matched, self.primary) else { return };
         let index = match self.shared.settings.ack_at {

@@ -144,7 +144,7 @@ impl QuorumNode {
         }
     }
 
-    /// Acknowledges the current epoch if all requests begun in earlier epochs have been answered. With `move_first`,
+    /// Acknowledges the current epoch if all requests begun in earlier epochs have been answered. With `stream_before_serving`,
     /// all keys must also have been streamed to their new replicas.
     pub(super) fn maybe_ack_epoch(&mut self, ctx: &mut Ctx<'_>) {
         if self.reconfiguration.acks_to_send.is_empty() {

@@ -163,7 +163,7 @@ impl QuorumNode {
         }
     }
 
-    /// Returns whether `cell` contains only tombstones older than `purge`.
+    /// Returns whether `cell` contains only tombstones older than `tombstone_ttl`.
     /// Age is the local wall clock minus the deletion's timestamp, like Cassandra's `gc_grace_seconds` and
     /// `localDeletionTime`. Numbered versions have no timestamp, so their age counts from arrival.
     fn is_expired(&self, cell: &Cell, since: Time, ctx: &Ctx<'_>) -> bool {

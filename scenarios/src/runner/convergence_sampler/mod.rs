@@ -48,7 +48,7 @@ pub struct ReplicaSampler {
 }
 
 impl ReplicaSampler {
-    /// Creates the sampler for a scenario. It compares replicas only at the end, unless the scenario has an `Agrees`
+    /// Creates the sampler for a scenario. It compares replicas only at the end, unless the scenario has a `ReplicasConverge`
     /// check.
     pub(crate) fn of(scenario: &Scenario) -> ReplicaSampler {
         let checks_agreement =

@@ -157,7 +157,7 @@ fn run_check(
             delivered(record, *after, *pipelined, keeps.chain(compacted.then_some(Retention::Latest)))
         }
         CheckSpec::Consumed { after, may_repeat, may_lose } => effect(record, *after, *may_repeat, *may_lose),
-        CheckSpec::Effects { after, may_repeat: repeats } => atomic_effects(record, *after, *repeats),
+        CheckSpec::Effects { after, may_repeat } => atomic_effects(record, *after, *may_repeat),
         CheckSpec::Linearizable => linearizable(clients, record),
         CheckSpec::Sequential => order::check_sequential(clients, history, search_options(record)),
         CheckSpec::Causal => order::check_causal(clients, history, &search_options(record)),
@@ -215,7 +215,7 @@ fn audit(scenario: &Scenario, check: &CheckSpec, trail: &Trail<'_>) -> Option<De
             "nothing to check: this model records no facts in a cluster with `versions`; remove `cluster.versions`",
         ),
         CheckSpec::Durable(after) => trail.check_durable(after),
-        CheckSpec::Effects { after, may_repeat: repeats } => trail.check_effects(after, repeats),
+        CheckSpec::Effects { after, may_repeat } => trail.check_effects(after, may_repeat),
         CheckSpec::Consumed { after, may_repeat, may_lose } => {
             trail.check_consumed(&DeliveryGuarantee { after, may_repeat, may_lose })
         }
@@ -254,8 +254,8 @@ fn effect(record: &Record, after: SimDuration, may_repeat: bool, may_lose: bool)
     verdict::with_detail(consumed::check_run(record, &promise), "no effect lost, repeated or out of order")
 }
 
-fn atomic_effects(record: &Record, after: SimDuration, repeats: bool) -> DetailedVerdict {
-    let verdict = effects::check_run(record, after, repeats);
+fn atomic_effects(record: &Record, after: SimDuration, may_repeat: bool) -> DetailedVerdict {
+    let verdict = effects::check_run(record, after, may_repeat);
     verdict::with_detail(verdict, "every effect is in all places or in none")
 }
 

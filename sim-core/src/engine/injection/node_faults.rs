@@ -49,7 +49,7 @@ impl dyn AnyWorld + '_ {
                 let rng = injector.core.streams.block(Purpose::Fault, rng_key, ERRORS_BLOCK | raw);
                 injector.hardware(node).chances.errors.push(ErrorReplies::new(id, share.get(), rng));
             }
-            Fault::Crash(kind) => self.apply_crash(node, *kind)?,
+            Fault::Crash(how) => self.apply_crash(node, *how)?,
             Fault::Pause => {
                 injector.hardware(node).processor.paused += 1;
                 if injector.hardware(node).processor.paused == 1 {

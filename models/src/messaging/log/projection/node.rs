@@ -238,7 +238,7 @@ impl ProjectionNode {
     }
 
     /// Replies to a query, or holds it until this node has applied the events up to the offset that the query requires.
-    /// Replies "not ready" during a replay, unless `answers_early` is set.
+    /// Replies "not ready" during a replay, unless `serve_while_rebuilding` is set.
     fn serve_query(&mut self, query: Query, ctx: &mut Ctx<'_>) {
         let Query { from, number, key, partition, at_least } = query;
         let position = self.model.position(partition);

@@ -323,7 +323,7 @@ impl Server {
     }
 
     /// Counts a finished request towards the decision whether to roll back. Kills the process if its version leaks
-    /// memory and has served `leak` requests.
+    /// memory and has served `requests_until_oom` requests.
     #[inline]
     pub(super) fn count_for_rollout(&mut self, outcome: Outcome, took: SimDuration, env: &mut Env<'_, '_>) {
         let Some(pod) = &mut self.pod else { return };
