@@ -8,7 +8,7 @@ use crate::common::stage::{Stage, done};
 
 fn stage(faulty: u32, liars: &[(u32, ByzantineBehavior)]) -> Stage<Pbft> {
     let liars = liars.iter().map(|(replica, lie)| Liar { replica: *replica, behavior: *lie }).collect();
-    Stage::new(&Pbft { faulty, liars, checkpoint: 8, ..Pbft::default() }, 3 * faulty + 2)
+    Stage::new(&Pbft { f: faulty, byzantine: liars, checkpoint_period: 8, ..Pbft::default() }, 3 * faulty + 2)
 }
 
 /// The node that runs the client library when f = 1.

@@ -17,7 +17,8 @@ fn delivery(task: u64, epoch: u64, number: u64) -> (u64, u64) {
 }
 
 fn classic() -> TaskQueue {
-    let queue = Queue::Classic { promote: Promote::Always, synchronise: false, tick: SimDuration::secs(4) };
+    let queue =
+        Queue::Classic { promote: Promote::Always, synchronise: false, net_ticktime: SimDuration::secs(4) };
     TaskQueue { queue, workers: 2, ..TaskQueue::default() }
 }
 
@@ -130,7 +131,8 @@ fn a_mirror_confirms_before_the_publisher_hears_of_it() {
 #[test]
 fn a_mirror_that_restarted_lacks_the_tasks_that_were_there() {
     for (synchronise, expected) in [(false, 0), (true, 1)] {
-        let queue = Queue::Classic { promote: Promote::Always, synchronise, tick: SimDuration::secs(4) };
+        let queue =
+            Queue::Classic { promote: Promote::Always, synchronise, net_ticktime: SimDuration::secs(4) };
         let mut stage = mirrored(TaskQueue { queue, ..classic() });
         stage.enqueue(0, 7);
         stage.deliver();

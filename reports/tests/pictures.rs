@@ -16,7 +16,7 @@ use crate::toy::Setting;
 
 fn minority(at: SimDuration, lasts: SimDuration) -> FaultSpec {
     let shape = PartitionShape::Minority;
-    let fault = Fault::Partition { shape, clients: false, share: Ratio::ONE, only: None };
+    let fault = Fault::Partition { shape, clients: false, share: Ratio::ONE, message_kind: None };
     FaultSpec::new(Trigger::At(at), Target::Role("leader".into()), fault).lasting(lasts)
 }
 

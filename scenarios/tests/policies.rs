@@ -11,12 +11,10 @@ use models::services::policy::cache::CacheConfig;
 use models::services::policy::shed::ShedConfig;
 use models::services::settings::{Edge, ServiceSpec, Step};
 use scenarios::format::header_comment::{Action, Header};
-use sim_core::Describe as _;
 use sim_core::clients::ClientConfig;
 use sim_core::policy::backoff::Backoff;
 use sim_core::policy::breaker::BreakerConfig;
 use sim_core::policy::{Guard, Layer};
-use sim_core::types::describe::Member;
 
 /// The policy enums, each with the source text that declares it.
 const ENUMS: &[(&str, &str)] = &[
@@ -313,21 +311,12 @@ fn uses(name: &str, set: &[String]) -> BTreeSet<String> {
 /// Maximum number of scenarios listed per policy.
 const NAMED: usize = 3;
 
-/// Returns a policy's name as scenario files spell it: `Abandoned::Continue` for the Rust variant `Abandoned::GoesOn`.
-fn standard_name(policy: &str) -> String {
-    let Some((of, variant)) = policy.split_once("::") else { return policy.to_string() };
-    let types = scenarios::catalog::types_in(&[scenarios::format::schema::Scenario::SHAPE]);
-    let member =
-        types.iter().filter(|item| item.name == of).find_map(|item| Member::find(&item.members, variant));
-    format!("{of}::{}", member.map_or(variant, |member| member.name))
-}
-
 fn table(all: &[String], used: &BTreeMap<String, Vec<&str>>) -> String {
     let mut text = String::from(
         "# Policies, and where they are used\n\nThis table lists the policies of callers, balancers, queues and caches, and up to three library scenarios for each.\n`squall explain NAME` describes a policy; for `Layer::Timeout`, NAME is `Timeout`. A test checks the table, and that at\nleast one scenario uses each policy.\n\n| policy | scenarios |\n|---|---|\n",
     );
     for policy in all {
-        let (list, policy) = (&used[policy], standard_name(policy));
+        let list = &used[policy];
         let link = |name: &&str| format!("[{name}](../../scenarios/library/{name}.ron)");
         let names: Vec<String> = list.iter().take(NAMED).map(link).collect();
         text.push_str(&format!("| `{policy}` | {} |\n", names.join(", ")));
@@ -356,7 +345,7 @@ fn every_policy_is_used_by_a_scenario_of_the_library() {
     // The table need not be regenerated for every new scenario. It only has to be accurate and cover every policy.
     let page = std::fs::read_to_string(&path).unwrap_or_default();
     for policy in &all {
-        let head = format!("| `{}` | ", standard_name(policy));
+        let head = format!("| `{policy}` | ");
         let row = page.lines().find_map(|line| line.strip_prefix(&head));
         let row = row.unwrap_or_else(|| panic!("book/src/policies.md has no row for {policy}"));
         let named: Vec<&str> = row.split('[').skip(1).filter_map(|part| part.split(']').next()).collect();

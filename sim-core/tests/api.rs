@@ -111,7 +111,7 @@ fn a_cut_strikes_the_messages_of_one_kind() {
     let marks = |only: &str| {
         let mut config = config();
         let (clients, share, only) = (false, Ratio::ONE, Some(only.to_string()));
-        let cut = Fault::Partition { shape: PartitionShape::Isolate, clients, share, only };
+        let cut = Fault::Partition { shape: PartitionShape::Isolate, clients, share, message_kind: only };
         config.faults.push(FaultSpec::new(Trigger::At(SimDuration::ZERO), Target::One, cut));
         let world = World::<Either>::create(config)?;
         Ok(world.run_to_record().marks.keys().cloned().collect::<Vec<String>>())

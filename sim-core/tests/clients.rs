@@ -71,7 +71,7 @@ fn what_may_have_landed_ends_unknown_and_a_new_process_takes_over() {
             shape: PartitionShape::Clients,
             clients: true,
             share: sim_core::Ratio::ONE,
-            only: None,
+            message_kind: None,
         };
         config.faults.push(
             FaultSpec::new(Trigger::At(SimDuration::secs(2)), Target::All, cut).lasting(SimDuration::secs(2)),

@@ -127,14 +127,15 @@ fn one_way_partitions_stop_one_way() {
 #[test]
 fn a_partition_may_stop_a_share_or_a_kind() {
     let half = Ratio::new(0.5).expect("a ratio");
-    let some = Fault::Partition { shape: PartitionShape::Isolate, clients: false, share: half, only: None };
+    let some =
+        Fault::Partition { shape: PartitionShape::Isolate, clients: false, share: half, message_kind: None };
     let heard_half = heard(&world(with(some)), N0, N1, DURING);
     assert!((4..=16).contains(&heard_half), "{heard_half}");
     let kind = |name: &str| Fault::Partition {
         shape: PartitionShape::Isolate,
         clients: false,
         share: Ratio::ONE,
-        only: Some(name.into()),
+        message_kind: Some(name.into()),
     };
     assert!(heard(&world(with(kind("vote"))), N0, N1, DURING) >= 18);
     assert_eq!(
@@ -360,7 +361,7 @@ fn a_liar_repeats_itself_and_uses_other_names() {
         received.map(|(_, number, _)| *number).collect()
     };
     let (n2, before) = (Peer::node(2), (Time::ZERO, Time(2_000_000_000)));
-    let lie = |how| world(with(Fault::Lie { how, share: Ratio::ONE }));
+    let lie = |how| world(with(Fault::Lie { kind: how, share: Ratio::ONE }));
 
     let replay = lie(ByzantineMode::Replay);
     assert!(numbers(&replay, N0, N1, before).is_sorted() && numbers(&replay, N0, N1, AFTER).is_sorted());

@@ -30,7 +30,7 @@ pub(super) fn advice(scenario: &Scenario, seed: u64) -> String {
             "Consumed(after: \"1s\", may_repeat: true)",
             CheckSpec::Consumed { after, may_repeat: true, may_lose: false },
         ),
-        ("Effects(after: \"1s\", may_repeat: true)", CheckSpec::Effects { after, repeats: true }),
+        ("Effects(after: \"1s\", may_repeat: true)", CheckSpec::Effects { after, may_repeat: true }),
         ("Commits(\"3s\")", CheckSpec::Commits(SimDuration::secs(3))),
         ("CatchesUp(\"3s\")", CheckSpec::CatchesUp(SimDuration::secs(3))),
         ("Learns(\"60s\")", CheckSpec::Learns(SimDuration::secs(60))),

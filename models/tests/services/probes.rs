@@ -217,7 +217,7 @@ fn nonsense_is_refused_with_its_field() {
             "readiness: (check: Worker), autoscale: (max: 3, start: Fixed(\"1s\"), rule: OnDemand(idle: \"1s\"))",
             "autoscale.rule",
         ),
-        ("lifecycle: (), registered: [(\"0s\", [0])]", "registered"),
+        ("lifecycle: (), registered: [(\"0s\", [0])]", "discovery"),
     ] {
         let service = graph(&format!(
             "(users: (calls: [(to: \"api\")]), services: {{ \"api\": ({QUICK}, {settings}) }})"

@@ -181,7 +181,7 @@ fn what_makes_no_sense_is_refused() {
         let error = service.validate(&crate::services::cluster(&service)).expect_err(settings);
         assert!(format!("{}: {}", error.0, error.1).contains(expected), "{settings}: {error:?}");
     };
-    check("rollout: (from: \"1s\", every: \"0s\")", "services[\"api\"].rollout.every: at least 1ms");
+    check("rollout: (from: \"1s\", every: \"0s\")", "services[\"api\"].rollout.interval: at least 1ms");
     check("rollout: (from: \"1s\", version: (routes: {\"x\": []}))", "no route of this name");
     check("rollout: (from: \"1s\", version: (steps: [Call((to: \"db\"))]))", "rollout.version.steps[0].to");
     check("rollout: (from: \"1s\", version: (steps: [Call((to: \"api\"))]))", "without end");

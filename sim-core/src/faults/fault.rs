@@ -208,7 +208,7 @@ impl Fault {
     /// Creates a partition that blocks all messages between its groups. Clients still reach every node.
     #[must_use]
     pub fn partition(shape: PartitionShape) -> Fault {
-        Fault::Partition { shape, clients: false, share: Ratio::ONE, only: None }
+        Fault::Partition { shape, clients: false, share: Ratio::ONE, message_kind: None }
     }
 
     /// Returns true if the fault happens at one instant and so takes no duration. A `Restart` can take time, but

@@ -434,15 +434,20 @@ mod tests {
     #[test]
     fn a_rate_needs_enough_calls() {
         let half = Ratio::new(0.5).expect("a ratio");
-        check(TripCondition::Rate { share: half, window: 4, least: 4 }, "---+", "ccco");
-        check(TripCondition::Rate { share: half, window: 4, least: 4 }, "-+++-+-", "cccccco");
+        check(TripCondition::Rate { share: half, window: 4, minimum_calls: 4 }, "---+", "ccco");
+        check(TripCondition::Rate { share: half, window: 4, minimum_calls: 4 }, "-+++-+-", "cccccco");
     }
 
     #[test]
     fn slow_calls_count_as_bad_ones() {
         let all = Ratio::ONE;
         check(
-            TripCondition::Slow { slower: SimDuration::ms(500), share: all, window: 2, least: 2 },
+            TripCondition::Slow {
+                slow_call_threshold: SimDuration::ms(500),
+                share: all,
+                window: 2,
+                minimum_calls: 2,
+            },
             "~+~~",
             "ccco",
         );
@@ -487,7 +492,12 @@ mod tests {
     #[test]
     fn a_window_in_time_forgets_what_is_older() {
         let share = Ratio::new(0.5).expect("a ratio");
-        let trips = TripCondition::Within { window: SimDuration::secs(10), share, least: 4, slower: None };
+        let trips = TripCondition::Within {
+            window: SimDuration::secs(10),
+            share,
+            minimum_calls: 4,
+            slow_call_threshold: None,
+        };
         // The first two failures leave the 10 s window, so the breaker opens only after four more calls.
         check(trips, "--...........---+", "cccccccccccccccco");
         check(trips, "--...---+", "ccccccooo");
@@ -496,13 +506,18 @@ mod tests {
     #[test]
     fn probes_are_judged_by_their_rates() {
         let half = Ratio::HALF;
-        let rate = TripCondition::Rate { share: half, window: 4, least: 4 };
+        let rate = TripCondition::Rate { share: half, window: 4, minimum_calls: 4 };
         // One of two probes fails. That reopens the breaker at a 50% threshold, but closes it at 60%.
         check(rate, "----..+-", "cccoooho");
         let max = Ratio::new(0.6).expect("a ratio");
-        check(TripCondition::Rate { share: max, window: 4, least: 4 }, "----..-+", "cccooohc");
+        check(TripCondition::Rate { share: max, window: 4, minimum_calls: 4 }, "----..-+", "cccooohc");
         // One call in three fails and one is slow, so neither rate reaches 50%.
-        let slow = TripCondition::Slow { slower: SimDuration::ms(500), share: half, window: 3, least: 3 };
+        let slow = TripCondition::Slow {
+            slow_call_threshold: SimDuration::ms(500),
+            share: half,
+            window: 3,
+            minimum_calls: 3,
+        };
         check(slow, "-~+", "ccc");
     }
 

@@ -273,7 +273,11 @@ mod tests {
 
     #[test]
     fn a_window_has_a_floor_and_forgets() {
-        let budget = |share, floor| BudgetConfig::Window { ttl: SimDuration::secs(10), share, floor };
+        let budget = |share, floor| BudgetConfig::Window {
+            ttl: SimDuration::secs(10),
+            share,
+            min_retries_per_second: floor,
+        };
         // 500 of 1,000 calls per second fail. A share of 0.2 allows 200 retries per second (40% of the failures); a
         // floor of 10 allows 2%.
         assert!((allows(budget(0.2, 0.0), 500) - 0.4).abs() < 0.01);
@@ -287,7 +291,7 @@ mod tests {
 
     #[test]
     fn a_failure_rate_stops_every_retry_above_it() {
-        let config = BudgetConfig::FailureRate { at_most: 0.1 };
+        let config = BudgetConfig::FailureRate { max_share: 0.1 };
         assert_eq!((allows(config, 90), allows(config, 110)), (1.0, 0.0));
     }
 

@@ -239,7 +239,7 @@ mod tests {
 
     #[test]
     fn aimd_finds_a_limit_near_the_capacity() {
-        let aimd = settles(Rule::Aimd { back_off: 0.9, slower: SimDuration::ms(30) });
+        let aimd = settles(Rule::Aimd { backoff_ratio: 0.9, slow_call_threshold: SimDuration::ms(30) });
         assert!((20..=31).contains(&aimd), "AIMD stays under three times the capacity: {aimd}");
     }
 
@@ -261,7 +261,7 @@ mod tests {
     #[test]
     fn failures_shrink_a_limit_that_heeds_them() {
         for rule in [
-            Rule::Aimd { back_off: 0.5, slower: SimDuration::secs(1) },
+            Rule::Aimd { backoff_ratio: 0.5, slow_call_threshold: SimDuration::secs(1) },
             Rule::Vegas { alpha: 3.0, beta: 6.0 },
         ] {
             let mut limit = Limit::new(LimitConfig { rule, initial: 50, min: 1, max: 100 });

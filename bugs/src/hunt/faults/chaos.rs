@@ -218,7 +218,7 @@ impl<'a> Chaos<'a> {
                 let shape = one_of(&shapes, rng).cloned().unwrap_or(PartitionShape::Isolate);
                 let share = if rng.chance(0.7) { Ratio::ONE } else { share(rng) };
                 let only = self.aims.message_kind(rng).filter(|_| rng.chance(0.2));
-                Fault::Partition { shape, clients: false, share, only }
+                Fault::Partition { shape, clients: false, share, message_kind: only }
             }
         }
     }

@@ -16,7 +16,7 @@ const CRASHES_MAX: u64 = 8;
 const KINDS_MAX: usize = 2;
 /// Cuts a node off from its clients too. They move to another, and may come back to one that is out of date.
 const DISCONNECT: Fault =
-    Fault::Partition { shape: PartitionShape::Isolate, clients: true, share: Ratio::ONE, only: None };
+    Fault::Partition { shape: PartitionShape::Isolate, clients: true, share: Ratio::ONE, message_kind: None };
 
 impl Chaos<'_> {
     /// Generates one to three kinds of outage that recur.
@@ -111,7 +111,7 @@ impl Chaos<'_> {
             let target = if shape == Shatter { Target::All } else { Target::One };
             let period = duration(self.span().times(1.0 / 12.0), self.span().times(0.5), rng);
             let when = Trigger::Every { gap: around(period), from: self.from, until: None };
-            let fault = Fault::Partition { shape, clients: false, share: Ratio::ONE, only };
+            let fault = Fault::Partition { shape, clients: false, share: Ratio::ONE, message_kind: only };
             Some(PlannedFault {
                 duration: Some(around(period.times(0.75))),
                 ..PlannedFault::new(when, target, fault)

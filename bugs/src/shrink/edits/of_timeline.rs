@@ -208,7 +208,7 @@ fn merge_messages(timeline: &mut Timeline, rng: &mut Rng) -> Option<SimDuration>
     } else {
         let shape = PartitionShape::Groups(vec![vec![sender.clone()], receivers]);
         let only = (!any_kind).then(|| kind.clone());
-        (Target::default(), Fault::Partition { shape, clients: false, share: Ratio::ONE, only })
+        (Target::default(), Fault::Partition { shape, clients: false, share: Ratio::ONE, message_kind: only })
     };
     let margin = SimDuration::us(few(10_000, rng) as u64);
     let (at, until) = (SimDuration(at.0.saturating_sub(SimDuration::us(1).0)), last.saturating_add(margin));

@@ -291,8 +291,11 @@ mod tests {
         assert_eq!(order(Discipline::Fifo, 9), serve([0, 1, 2, 3]));
         assert_eq!(order(Discipline::Lifo, 9), serve([3, 2, 1, 0]));
         assert_eq!(order(Discipline::Priority, 9), serve([1, 3, 0, 2]));
-        let adaptive =
-            Discipline::AdaptiveLifo { above: 2, target: SimDuration::ms(5), interval: SimDuration::ms(100) };
+        let adaptive = Discipline::AdaptiveLifo {
+            lifo_threshold: 2,
+            target: SimDuration::ms(5),
+            interval: SimDuration::ms(100),
+        };
         assert_eq!(order(adaptive, 9), serve([3, 2, 0, 1]));
         assert_eq!(order(adaptive, 200)[..2], [Next::Drop(0), Next::Drop(1)]);
     }

@@ -251,7 +251,7 @@ fn check_lies(per_model: usize, seeds: u64) {
                 let (how, share) = (ron::from_str(&how).expect("a lie"), Ratio::new(share).expect("a share"));
                 let at = Trigger::At(SimDuration(scenario.run.duration.0 / 5 * (seed % 2)));
                 let line = |fault| PlannedFault::new(at.clone(), Target::All, fault);
-                let mut lines = vec![line(Fault::Lie { how, share })];
+                let mut lines = vec![line(Fault::Lie { kind: how, share })];
                 if seed % 3 == 0 {
                     let restart = Trigger::At(SimDuration(scenario.run.duration.0 / 2));
                     lines.push(PlannedFault::new(restart, Target::One, Fault::Restart));

@@ -18,7 +18,7 @@ use sim_core::{Crash, Distribution, PartitionShape, Ratio, SimDuration, Target, 
 use toy::Setting;
 
 fn partition(at: SimDuration, lasts: SimDuration, shape: PartitionShape, target: Target) -> FaultSpec {
-    let fault = Fault::Partition { shape, clients: false, share: Ratio::ONE, only: None };
+    let fault = Fault::Partition { shape, clients: false, share: Ratio::ONE, message_kind: None };
     FaultSpec::new(Trigger::At(at), target, fault).lasting(lasts)
 }
 

@@ -43,7 +43,7 @@ fn one(nodes: u32, exchange: Exchange, freely: bool) {
     let (second, end) = (SimDuration::secs(1), SimDuration::secs(1000));
     let model = Rumor {
         exchange,
-        pace: if freely {
+        schedule: if freely {
             CallSchedule::Asynchronous(Distribution::Uniform {
                 min: SimDuration::ms(500),
                 max: SimDuration::ms(1500),
@@ -52,11 +52,11 @@ fn one(nodes: u32, exchange: Exchange, freely: bool) {
             CallSchedule::Cycles(second)
         },
         feedback: Feedback::Blind,
-        interest: StopRule::Kept,
+        stop_rule: StopRule::Never,
         origins: 1,
         fanout: 1,
-        connections: None,
-        hunts: 0,
+        connection_limit: None,
+        hunt_limit: 0,
         payload: Bytes(1024),
     };
     let cluster = Cluster {

@@ -221,7 +221,7 @@ impl Envoy {
             algorithm: match self.lb_policy {
                 LbPolicy::RoundRobin => Choice::RoundRobin,
                 LbPolicy::LeastRequest | LbPolicy::Random => Choice::Random,
-                LbPolicy::RingHash => Choice::ConsistentHash { points: 100, bound: None },
+                LbPolicy::RingHash => Choice::ConsistentHash { virtual_nodes: 100, bound: None },
             },
             outlier_detection: self.outlier_detection,
             panic_threshold: self.healthy_panic_threshold,
