@@ -17,7 +17,8 @@ fn delivery(task: u64, epoch: u64, number: u64) -> (u64, u64) {
 }
 
 fn classic() -> TaskQueue {
-    let queue = Queue::Classic { promote: Promote::Always, synchronise: false, tick: SimDuration::secs(4) };
+    let queue =
+        Queue::Classic { promote: Promote::Always, synchronise: false, net_ticktime: SimDuration::secs(4) };
     TaskQueue { queue, workers: 2, ..TaskQueue::default() }
 }
 
@@ -88,7 +89,7 @@ fn two_workers_carry_out_a_task_that_takes_longer_than_its_visibility_timeout() 
 
 #[test]
 fn a_task_that_always_fails_becomes_a_dead_letter() {
-    let mut stage = cluster(&TaskQueue { poison: 1, delivery_limit: 3, ..classic() });
+    let mut stage = cluster(&TaskQueue { poison: 1, attempts: 3, ..classic() });
     stage.enqueue(0, 7);
     stage.deliver();
     for number in 1..=3 {
@@ -130,7 +131,8 @@ fn a_mirror_confirms_before_the_publisher_hears_of_it() {
 #[test]
 fn a_mirror_that_restarted_lacks_the_tasks_that_were_there() {
     for (synchronise, expected) in [(false, 0), (true, 1)] {
-        let queue = Queue::Classic { promote: Promote::Always, synchronise, tick: SimDuration::secs(4) };
+        let queue =
+            Queue::Classic { promote: Promote::Always, synchronise, net_ticktime: SimDuration::secs(4) };
         let mut stage = mirrored(TaskQueue { queue, ..classic() });
         stage.enqueue(0, 7);
         stage.deliver();

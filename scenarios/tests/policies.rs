@@ -11,12 +11,10 @@ use models::services::policy::cache::CacheConfig;
 use models::services::policy::shed::ShedConfig;
 use models::services::settings::{Edge, ServiceSpec, Step};
 use scenarios::format::header_comment::{Action, Header};
-use sim_core::Describe as _;
 use sim_core::clients::ClientConfig;
 use sim_core::policy::backoff::Backoff;
 use sim_core::policy::breaker::BreakerConfig;
 use sim_core::policy::{Guard, Layer};
-use sim_core::types::describe::Member;
 
 /// The policy enums, each with the source text that declares it.
 const ENUMS: &[(&str, &str)] = &[
@@ -127,7 +125,7 @@ impl Uses {
     }
 
     fn breaker(&mut self, breaker: &BreakerConfig) {
-        self.variant("TripCondition", &breaker.trips);
+        self.variant("TripCondition", &breaker.opens_when);
     }
 
     fn layer(&mut self, layer: &Layer) {
@@ -142,7 +140,7 @@ impl Uses {
                 self.field("Hedge.tied", hedge.tied);
             }
             Layer::Breaker(breaker) => self.breaker(breaker),
-            Layer::Bulkhead(bulkhead) => self.field("Bulkhead.max_queued", bulkhead.waiting > 0),
+            Layer::Bulkhead(bulkhead) => self.field("Bulkhead.max_queued", bulkhead.max_queued > 0),
             Layer::Concurrency(limit) => self.variant("Rule", &limit.rule),
             Layer::ConcurrencyLimits(limit) => self.variant("ConcurrencyLimits", limit),
             _ => {}
@@ -167,15 +165,15 @@ impl Uses {
     fn edge(&mut self, edge: &Edge) {
         edge.policies.iter().for_each(|layer| self.layer(layer));
         self.field("Edge.optional", edge.optional);
-        self.field("Edge.propagate_cancel", edge.cancels);
-        self.field("Edge.connect_timeout", edge.connect.is_some());
+        self.field("Edge.propagate_cancel", edge.propagate_cancel);
+        self.field("Edge.connect_timeout", edge.connect_timeout.is_some());
         self.field("Edge.ttl", edge.ttl.is_some());
         self.field("Edge.priority", edge.priority.is_some());
         self.field("Edge.sidecar", edge.sidecar.is_some());
         self.field("Edge.balance_by", edge.balance_by.is_some());
         let balancer = &edge.balancer;
-        self.variant("Choice", &balancer.choose);
-        self.field("ConsistentHash.bound", format!("{:?}", balancer.choose).contains("bound: Some"));
+        self.variant("Choice", &balancer.algorithm);
+        self.field("ConsistentHash.bound", format!("{:?}", balancer.algorithm).contains("bound: Some"));
         self.field("Balancer.zone_aware", balancer.zone_aware);
         self.field("Balancer.per_connection", balancer.per_connection);
         self.field("Balancer.outliers", balancer.outliers.is_some());
@@ -194,7 +192,7 @@ impl Uses {
     fn cache(&mut self, cache: &CacheConfig) {
         self.variant("Evict", &cache.evict);
         self.field("Cache.ttl", cache.ttl.is_some());
-        self.field("Cache.xfetch_beta", cache.early.is_some());
+        self.field("Cache.xfetch_beta", cache.xfetch_beta.is_some());
         self.field("Cache.jitter", cache.jitter.get() > 0.0);
         self.field("Cache.refresh_after", cache.refresh_after.is_some());
         self.field("Cache.negative_ttl", cache.negative_ttl.is_some());
@@ -208,10 +206,10 @@ impl Uses {
                 Step::All { calls, .. } => calls.iter().for_each(|edge| self.edge(edge)),
                 Step::Spread { call, .. } => self.edge(call),
                 Step::Maybe(_, steps) | Step::Refresh(steps) => self.steps(steps),
-                Step::Cached { cache, coalesce, miss } => {
+                Step::Cached { cache, coalesce, on_miss } => {
                     self.cache(cache);
                     self.field("Cached.coalesce", *coalesce);
-                    self.steps(miss);
+                    self.steps(on_miss);
                 }
                 Step::WriteBack { write, .. } => self.steps(write),
                 Step::Parallel(branches) => branches.iter().for_each(|steps| self.steps(steps)),
@@ -235,15 +233,15 @@ impl Uses {
             }
         }
         self.variant("Threads", &spec.threads);
-        self.variant("OnCancel", &spec.abandoned);
+        self.variant("OnCancel", &spec.on_cancel);
         self.variant("Probe", &spec.probe);
-        self.field("Service.queue_capacity", spec.room.is_some());
+        self.field("Service.queue_capacity", spec.queue_capacity.is_some());
         self.field("Service.admit_by", spec.admit_by.is_some());
         self.field("Service.dedup", spec.dedup.is_some());
         self.field("Service.poison", spec.poison.is_some());
         self.field("Service.cores", spec.cores.is_some());
         self.field("Cores.quota", spec.cores.is_some_and(|cores| cores.quota.is_some()));
-        self.field("Service.slowdown", spec.strain.is_some());
+        self.field("Service.slowdown", spec.slowdown.is_some());
         self.field("Service.scaling", spec.scaling.is_some());
         self.field("Service.pauses", spec.pauses.is_some());
         self.field("Service.liveness", spec.liveness.is_some());
@@ -261,7 +259,7 @@ impl Uses {
         }
         spec.disruption_budget.iter().for_each(|budget| self.variant("DisruptionBudget", budget));
         spec.autoscale.iter().for_each(|config| self.variant("ScaleRule", &config.rule));
-        self.field("Service.discovery", !spec.registered.is_empty());
+        self.field("Service.discovery", !spec.discovery.is_empty());
         self.steps(&spec.steps);
         spec.routes.values().for_each(|steps| self.steps(steps));
     }
@@ -313,21 +311,12 @@ fn uses(name: &str, set: &[String]) -> BTreeSet<String> {
 /// Maximum number of scenarios listed per policy.
 const NAMED: usize = 3;
 
-/// Returns a policy's name as scenario files spell it: `Abandoned::Continue` for the Rust variant `Abandoned::GoesOn`.
-fn standard_name(policy: &str) -> String {
-    let Some((of, variant)) = policy.split_once("::") else { return policy.to_string() };
-    let types = scenarios::catalog::types_in(&[scenarios::format::schema::Scenario::SHAPE]);
-    let member =
-        types.iter().filter(|item| item.name == of).find_map(|item| Member::find(&item.members, variant));
-    format!("{of}::{}", member.map_or(variant, |member| member.name))
-}
-
 fn table(all: &[String], used: &BTreeMap<String, Vec<&str>>) -> String {
     let mut text = String::from(
         "# Policies, and where they are used\n\nThis table lists the policies of callers, balancers, queues and caches, and up to three library scenarios for each.\n`squall explain NAME` describes a policy; for `Layer::Timeout`, NAME is `Timeout`. A test checks the table, and that at\nleast one scenario uses each policy.\n\n| policy | scenarios |\n|---|---|\n",
     );
     for policy in all {
-        let (list, policy) = (&used[policy], standard_name(policy));
+        let list = &used[policy];
         let link = |name: &&str| format!("[{name}](../../scenarios/library/{name}.ron)");
         let names: Vec<String> = list.iter().take(NAMED).map(link).collect();
         text.push_str(&format!("| `{policy}` | {} |\n", names.join(", ")));
@@ -356,7 +345,7 @@ fn every_policy_is_used_by_a_scenario_of_the_library() {
     // The table need not be regenerated for every new scenario. It only has to be accurate and cover every policy.
     let page = std::fs::read_to_string(&path).unwrap_or_default();
     for policy in &all {
-        let head = format!("| `{}` | ", standard_name(policy));
+        let head = format!("| `{policy}` | ");
         let row = page.lines().find_map(|line| line.strip_prefix(&head));
         let row = row.unwrap_or_else(|| panic!("book/src/policies.md has no row for {policy}"));
         let named: Vec<&str> = row.split('[').skip(1).filter_map(|part| part.split(']').next()).collect();

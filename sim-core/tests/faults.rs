@@ -127,14 +127,15 @@ fn one_way_partitions_stop_one_way() {
 #[test]
 fn a_partition_may_stop_a_share_or_a_kind() {
     let half = Ratio::new(0.5).expect("a ratio");
-    let some = Fault::Partition { shape: PartitionShape::Isolate, clients: false, share: half, only: None };
+    let some =
+        Fault::Partition { shape: PartitionShape::Isolate, clients: false, share: half, message_kind: None };
     let heard_half = heard(&world(with(some)), N0, N1, DURING);
     assert!((4..=16).contains(&heard_half), "{heard_half}");
     let kind = |name: &str| Fault::Partition {
         shape: PartitionShape::Isolate,
         clients: false,
         share: Ratio::ONE,
-        only: Some(name.into()),
+        message_kind: Some(name.into()),
     };
     assert!(heard(&world(with(kind("vote"))), N0, N1, DURING) >= 18);
     assert_eq!(
@@ -360,7 +361,7 @@ fn a_liar_repeats_itself_and_uses_other_names() {
         received.map(|(_, number, _)| *number).collect()
     };
     let (n2, before) = (Peer::node(2), (Time::ZERO, Time(2_000_000_000)));
-    let lie = |how| world(with(Fault::Lie { how, share: Ratio::ONE }));
+    let lie = |how| world(with(Fault::Lie { kind: how, share: Ratio::ONE }));
 
     let replay = lie(ByzantineMode::Replay);
     assert!(numbers(&replay, N0, N1, before).is_sorted() && numbers(&replay, N0, N1, AFTER).is_sorted());
@@ -423,7 +424,7 @@ fn a_fault_lasts_until_an_event() {
 
 #[test]
 fn the_unusual_is_done_while_the_fault_lasts() {
-    let world = world(with(Fault::Unusual(Ratio::ONE)));
+    let world = world(with(Fault::Buggify(Ratio::ONE)));
     assert_eq!(heard(&world, N0, N1, DURING), 0);
     assert!(heard(&world, N0, N1, AFTER) >= 18);
     assert!((19..=21).contains(&world.into_record().marks["silent beat"]));
@@ -434,7 +435,7 @@ fn a_fault_waits_for_the_first_answer_to_a_client() {
     let mut config = config(3, SimDuration::ZERO);
     config.clients.push(clients(1, 10.0, SimDuration::secs(1), 1));
     let when = Trigger::On {
-        event: TriggerCondition::Answers,
+        event: TriggerCondition::Replies,
         after: SimDuration::ZERO,
         skip: 0,
         times: 1,

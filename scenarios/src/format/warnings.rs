@@ -9,7 +9,6 @@ use sim_core::{Describe as _, LinkConfig, Ratio, Target};
 
 use crate::format::schema::{NetworkSpec, Scenario, plain_link};
 use crate::format::unsupported_calls::unsupported;
-use crate::syntax::standard_path;
 
 pub(crate) const BOOTS_AT_ONCE: &str =
     "this model boots at once after a Restart; Crash(KeepAll) keeps a node down";
@@ -51,8 +50,8 @@ pub fn of(scenario: &Scenario) -> Vec<Warning> {
         None => Vec::from_iter(model.doubtful().map(|(field, reason)| (field.to_string(), reason))),
     };
     for (field, reason) in of_model {
-        let path = format!("model.{}.{field}", scenario.model.name());
-        found.push(Warning::Doubtful { setting: standard_path(&path, None, Scenario::SHAPE), reason });
+        let setting = format!("model.{}.{field}", scenario.model.name());
+        found.push(Warning::Doubtful { setting, reason });
     }
     if let Some(reason) = scenario.model.external().and_then(|model| model.unrepeatable()) {
         found.push(Warning::WallClock { reason: reason.to_string() });
@@ -60,8 +59,8 @@ pub fn of(scenario: &Scenario) -> Vec<Warning> {
     let cluster = scenario.cluster.machines();
     let nodes = scenario.cluster.nodes;
     for (index, line) in scenario.faults.iter().enumerate() {
-        if line.keep_up >= nodes && line.keep_up > 0 {
-            let reason = format!("{} of {nodes} nodes: the fault can never be injected", line.keep_up);
+        if line.min_running >= nodes && line.min_running > 0 {
+            let reason = format!("{} of {nodes} nodes: the fault can never be injected", line.min_running);
             found.push(Warning::Doubtful { setting: format!("faults[{index}].min_running"), reason });
         }
         if let Some(reason) = model.doubtful_fault(&cluster, &line.fault) {

@@ -204,11 +204,11 @@ impl Outcome {
         verdicts::violated_keys(&loaded.scenario.clients, &self.record)
     }
 
-    /// Returns a message for each of the scenario's `changes` that never took effect, usually because the scenario was
+    /// Returns a message for each of the scenario's `interventions` that never took effect, usually because the scenario was
     /// edited after the change was recorded.
     #[must_use]
     pub fn unapplied(&self, loaded: &ValidScenario) -> Vec<String> {
-        let Scenario { faults, changes, .. } = &loaded.scenario;
+        let Scenario { faults, interventions, .. } = &loaded.scenario;
         let has = |is: &dyn Fn(&Injection) -> bool| self.record.faults.iter().any(is);
         let ids = loaded.scenario.fault_ids();
         let applied = |(index, change): &(usize, &Change)| match change {
@@ -217,23 +217,23 @@ impl Outcome {
             }),
             _ => has(&|injection| injection.line == faults.len() + index),
         };
-        let missing = changes.iter().enumerate().filter(|change| !applied(change));
+        let missing = interventions.iter().enumerate().filter(|change| !applied(change));
         let line = |(index, change): (usize, &Change)| match change {
             Change::Reseed { from, .. } => {
-                format!("changes[{index}] did not apply: the run ended before {from}")
+                format!("interventions[{index}] did not apply: the run ended before {from}")
             }
             Change::End { fault, at } => {
-                format!("changes[{index}] did not apply: no fault of line {fault} was in force at {at}")
+                format!("interventions[{index}] did not apply: no fault of line {fault} was in force at {at}")
             }
             Change::Timeout { node, at } => {
-                format!("changes[{index}] did not apply: {node} had no timer at {at}")
+                format!("interventions[{index}] did not apply: {node} had no timer at {at}")
             }
             Change::Drop { from, to, kind, number }
             | Change::Deliver { from, to, kind, number, .. }
             | Change::Delay { from, to, kind, number, .. }
             | Change::Duplicate { from, to, kind, number, .. } => {
                 format!(
-                    "changes[{index}] did not apply: {from} sent {to} fewer than {number} \"{kind}\" messages"
+                    "interventions[{index}] did not apply: {from} sent {to} fewer than {number} \"{kind}\" messages"
                 )
             }
         };

@@ -1,9 +1,9 @@
 //! Splits a run's overrides into settings and additions: faults, interventions and clients beyond those of the file.
 
+use crate::catalog::field_paths;
 use crate::format::schema::teaching::{Puzzle, PuzzleSetting};
 use crate::format::schema::{FILE_SHAPE, Scenario};
 use crate::format::validated::ValidScenario;
-use crate::syntax::standard_path;
 use crate::teaching::moves::{Addition, List, additions};
 
 /// The difference between a scenario as written and a run of it.
@@ -53,7 +53,7 @@ pub(super) fn split_override(line: &str) -> (&str, &str) {
 
 /// Returns the puzzle's setting that an override addresses.
 pub(super) fn offered_setting<'p>(puzzle: &'p Puzzle, line: &str) -> Option<&'p PuzzleSetting> {
-    let standard = |path: &str| standard_path(path.trim(), None, FILE_SHAPE);
+    let standard = |path: &str| field_paths::standard(path.trim());
     let path = standard(split_override(line).0);
     puzzle.settings.iter().find(|setting| standard(&setting.path) == path)
 }
@@ -77,7 +77,7 @@ fn appended_list(written: &Scenario, line: &str) -> Option<List> {
     };
     let (list, count) = match FILE_SHAPE.member(name.trim())?.name {
         "faults" => (List::Faults, written.faults.len()),
-        "interventions" => (List::Changes, written.changes.len()),
+        "interventions" => (List::Changes, written.interventions.len()),
         "clients" => (List::Clients, written.clients.len()),
         _ => return None,
     };
@@ -86,10 +86,10 @@ fn appended_list(written: &Scenario, line: &str) -> Option<List> {
 
 /// Returns true if `scenario` is `base` with items appended to its faults, interventions and clients.
 fn extends(scenario: &Scenario, base: &Scenario) -> bool {
-    // A changed run has lost its `shows`.
-    let mut shortened = Scenario { shows: base.shows.clone(), ..scenario.clone() };
+    // A changed run has lost its `demonstrates`.
+    let mut shortened = Scenario { demonstrates: base.demonstrates.clone(), ..scenario.clone() };
     shortened.faults.truncate(base.faults.len());
-    shortened.changes.truncate(base.changes.len());
+    shortened.interventions.truncate(base.interventions.len());
     shortened.clients.truncate(base.clients.len());
     shortened == *base
 }

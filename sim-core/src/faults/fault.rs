@@ -43,9 +43,8 @@ pub enum Fault {
         #[serde(default = "whole")]
         share: Ratio,
         /// Block only this kind of message. Default: all kinds.
-        #[serde(default, alias = "message_kind")]
-        #[describe(prefer_alias)]
-        only: Option<String>,
+        #[serde(default, alias = "only")]
+        message_kind: Option<String>,
     },
     /// Links to and from the targets lose this share of messages.
     Loss(Ratio),
@@ -106,16 +105,14 @@ pub enum Fault {
     /// With this probability, the targets take legal but rare code paths, such as a small batch, an early timeout or an
     /// extra retry (like FoundationDB's BUGGIFY). A correct system tolerates this. Each path taken is recorded as a
     /// mark.
-    #[serde(alias = "Buggify")]
-    #[describe(prefer_alias)]
-    Unusual(Ratio),
+    #[serde(alias = "Unusual")]
+    Buggify(Ratio),
     /// A Byzantine fault: the targets send false messages to other nodes. Their own state and their replies to clients
     /// stay correct.
     Lie {
         /// Kind of Byzantine behavior.
-        #[serde(alias = "kind")]
-        #[describe(prefer_alias)]
-        how: ByzantineMode,
+        #[serde(alias = "how")]
+        kind: ByzantineMode,
         /// Share of messages affected. Default: 100%.
         #[serde(default = "whole")]
         share: Ratio,
@@ -162,7 +159,6 @@ pub enum StallScope {
 /// Byzantine behavior that works with any protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "Lie")]
 pub enum ByzantineMode {
     /// Replace the message with one of the last 64 messages that the node sent, to any receiver.
     Replay,
@@ -175,7 +171,6 @@ pub enum ByzantineMode {
 /// Shape of a partition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "Shape")]
 pub enum PartitionShape {
     /// The targets, as one group, are cut off from all other nodes.
     Isolate,
@@ -213,7 +208,7 @@ impl Fault {
     /// Creates a partition that blocks all messages between its groups. Clients still reach every node.
     #[must_use]
     pub fn partition(shape: PartitionShape) -> Fault {
-        Fault::Partition { shape, clients: false, share: Ratio::ONE, only: None }
+        Fault::Partition { shape, clients: false, share: Ratio::ONE, message_kind: None }
     }
 
     /// Returns true if the fault happens at one instant and so takes no duration. A `Restart` can take time, but
@@ -288,7 +283,7 @@ impl Fault {
             | Fault::Partition { share, .. }
             | Fault::Stale(share)
             | Fault::HotKey(share)
-            | Fault::Unusual(share)
+            | Fault::Buggify(share)
             | Fault::Errors(share)
             | Fault::Lie { share, .. }
                 if share.get() <= 0.0 =>

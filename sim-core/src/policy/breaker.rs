@@ -21,9 +21,8 @@ use crate::types::units::Ratio;
 #[serde(deny_unknown_fields)]
 pub struct BreakerConfig {
     /// Condition that opens the breaker.
-    #[serde(alias = "opens_when")]
-    #[describe(prefer_alias)]
-    pub trips: TripCondition,
+    #[serde(alias = "trips")]
+    pub opens_when: TripCondition,
     /// Time that the breaker stays open before it lets probes through. Must be above 0.
     pub open_for: SimDuration,
     /// Number of probes allowed while the breaker is half-open; at least 1. With `Consecutive`, all must succeed to
@@ -34,7 +33,6 @@ pub struct BreakerConfig {
 /// Condition that opens a breaker.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "Trip")]
 pub enum TripCondition {
     /// Open after this many consecutive failures.
     Consecutive(u32),
@@ -45,24 +43,21 @@ pub enum TripCondition {
         /// Number of recent calls in the sliding window.
         window: u32,
         /// Minimum number of calls. With fewer, the breaker stays closed.
-        #[serde(alias = "minimum_calls")]
-        #[describe(prefer_alias)]
-        least: u32,
+        #[serde(alias = "least")]
+        minimum_calls: u32,
     },
     /// Open when the failure rate or the slow-call rate of the most recent calls is too high.
     Slow {
         /// Latency above which a call is slow.
-        #[serde(alias = "slow_call_threshold")]
-        #[describe(prefer_alias)]
-        slower: SimDuration,
+        #[serde(alias = "slower")]
+        slow_call_threshold: SimDuration,
         /// Failure rate or slow-call rate at which the breaker opens. The two rates are measured separately.
         share: Ratio,
         /// Number of recent calls in the sliding window.
         window: u32,
         /// Minimum number of calls. With fewer, the breaker stays closed.
-        #[serde(alias = "minimum_calls")]
-        #[describe(prefer_alias)]
-        least: u32,
+        #[serde(alias = "least")]
+        minimum_calls: u32,
     },
     /// Open when the failure rate or the slow-call rate within a time window is too high.
     Within {
@@ -71,13 +66,11 @@ pub enum TripCondition {
         /// Failure rate or slow-call rate at which the breaker opens. The two rates are measured separately.
         share: Ratio,
         /// Minimum number of calls in the window. With fewer, the breaker stays closed.
-        #[serde(alias = "minimum_calls")]
-        #[describe(prefer_alias)]
-        least: u32,
+        #[serde(alias = "least")]
+        minimum_calls: u32,
         /// Latency above which a call is slow. Default: none, so only failures count.
-        #[serde(default, alias = "slow_call_threshold")]
-        #[describe(prefer_alias)]
-        slower: Option<SimDuration>,
+        #[serde(default, alias = "slower")]
+        slow_call_threshold: Option<SimDuration>,
     },
 }
 
@@ -188,16 +181,16 @@ impl CallCounts {
 
 impl From<BreakerConfig> for Rules {
     fn from(config: BreakerConfig) -> Rules {
-        let (in_a_row, window, share, min, slower) = match config.trips {
+        let (in_a_row, window, share, min, slow_call_threshold) = match config.opens_when {
             TripCondition::Consecutive(limit) => (Some(limit), Window::Calls(1), Ratio::ONE, 1, None),
-            TripCondition::Rate { share, window, least: min } => {
+            TripCondition::Rate { share, window, minimum_calls: min } => {
                 (None, Window::Calls(window), share, min, None)
             }
-            TripCondition::Slow { slower, share, window, least: min } => {
-                (None, Window::Calls(window), share, min, Some(slower))
+            TripCondition::Slow { slow_call_threshold, share, window, minimum_calls: min } => {
+                (None, Window::Calls(window), share, min, Some(slow_call_threshold))
             }
-            TripCondition::Within { window, share, least: min, slower } => {
-                (None, Window::Steps(10, SimDuration(window.0 / 10)), share, min, slower)
+            TripCondition::Within { window, share, minimum_calls: min, slow_call_threshold } => {
+                (None, Window::Steps(10, SimDuration(window.0 / 10)), share, min, slow_call_threshold)
             }
         };
         Rules {
@@ -206,7 +199,7 @@ impl From<BreakerConfig> for Rules {
             min_calls: min,
             failure_threshold: share.get(),
             slow_threshold: share.get(),
-            slower: slower.unwrap_or(SimDuration::FOREVER),
+            slower: slow_call_threshold.unwrap_or(SimDuration::FOREVER),
             open_for: config.open_for,
             probes: config.probes,
             counts_late_replies: false,
@@ -248,13 +241,15 @@ impl BreakerConfig {
         if self.open_for == SimDuration::ZERO {
             return Err("open_for: must be above 0".into());
         }
-        match self.trips {
-            TripCondition::Within { window, least: min, .. } if window < SimDuration(10) || min == 0 => {
+        match self.opens_when {
+            TripCondition::Within { window, minimum_calls: min, .. }
+                if window < SimDuration(10) || min == 0 =>
+            {
                 Err("opens_when: Within requires `window` above 0 and `minimum_calls` of 1 or more".into())
             }
             TripCondition::Consecutive(0) => Err("opens_when: Consecutive(n) needs n of at least 1".into()),
-            TripCondition::Rate { window, least: min, .. }
-            | TripCondition::Slow { window, least: min, .. }
+            TripCondition::Rate { window, minimum_calls: min, .. }
+            | TripCondition::Slow { window, minimum_calls: min, .. }
                 if window == 0 || min == 0 || min > window =>
             {
                 Err(format!("opens_when: minimum_calls ({min}) is at least 1 and at most window ({window})"))
@@ -406,8 +401,9 @@ mod tests {
     /// Runs `script` on a breaker, one character per step: `+` is a success, `-` a failure, `~` a slow success and `.`
     /// a pause of one second. A call happens only if the breaker admits it. `expected` has the state after each step:
     /// `c` (closed), `o` (open) or `h` (half-open).
-    fn check(trips: TripCondition, script: &str, expected: &str) {
-        let mut breaker = Breaker::new(BreakerConfig { trips, open_for: SimDuration::secs(2), probes: 2 });
+    fn check(opens_when: TripCondition, script: &str, expected: &str) {
+        let mut breaker =
+            Breaker::new(BreakerConfig { opens_when, open_for: SimDuration::secs(2), probes: 2 });
         let mut now = Time::ZERO;
         let states: String = script
             .chars()
@@ -438,15 +434,20 @@ mod tests {
     #[test]
     fn a_rate_needs_enough_calls() {
         let half = Ratio::new(0.5).expect("a ratio");
-        check(TripCondition::Rate { share: half, window: 4, least: 4 }, "---+", "ccco");
-        check(TripCondition::Rate { share: half, window: 4, least: 4 }, "-+++-+-", "cccccco");
+        check(TripCondition::Rate { share: half, window: 4, minimum_calls: 4 }, "---+", "ccco");
+        check(TripCondition::Rate { share: half, window: 4, minimum_calls: 4 }, "-+++-+-", "cccccco");
     }
 
     #[test]
     fn slow_calls_count_as_bad_ones() {
         let all = Ratio::ONE;
         check(
-            TripCondition::Slow { slower: SimDuration::ms(500), share: all, window: 2, least: 2 },
+            TripCondition::Slow {
+                slow_call_threshold: SimDuration::ms(500),
+                share: all,
+                window: 2,
+                minimum_calls: 2,
+            },
             "~+~~",
             "ccco",
         );
@@ -454,8 +455,11 @@ mod tests {
 
     #[test]
     fn a_probe_that_is_forgotten_makes_room_for_another() {
-        let config =
-            BreakerConfig { trips: TripCondition::Consecutive(1), open_for: SimDuration::secs(1), probes: 1 };
+        let config = BreakerConfig {
+            opens_when: TripCondition::Consecutive(1),
+            open_for: SimDuration::secs(1),
+            probes: 1,
+        };
         let mut breaker = Breaker::new(config);
         breaker.ended(false, SimDuration::ZERO, Time::ZERO);
         let later = Time::ZERO + SimDuration::secs(1);
@@ -466,8 +470,11 @@ mod tests {
 
     #[test]
     fn an_answer_to_a_call_from_before_it_opened_is_no_probes() {
-        let config =
-            BreakerConfig { trips: TripCondition::Consecutive(1), open_for: SimDuration::secs(1), probes: 1 };
+        let config = BreakerConfig {
+            opens_when: TripCondition::Consecutive(1),
+            open_for: SimDuration::secs(1),
+            probes: 1,
+        };
         let mut breaker = Breaker::new(config);
         let at = |ms: u64| Time::ZERO + SimDuration::ms(ms);
         assert!(breaker.admit(at(0)) && breaker.admit(at(100)));
@@ -485,7 +492,12 @@ mod tests {
     #[test]
     fn a_window_in_time_forgets_what_is_older() {
         let share = Ratio::new(0.5).expect("a ratio");
-        let trips = TripCondition::Within { window: SimDuration::secs(10), share, least: 4, slower: None };
+        let trips = TripCondition::Within {
+            window: SimDuration::secs(10),
+            share,
+            minimum_calls: 4,
+            slow_call_threshold: None,
+        };
         // The first two failures leave the 10 s window, so the breaker opens only after four more calls.
         check(trips, "--...........---+", "cccccccccccccccco");
         check(trips, "--...---+", "ccccccooo");
@@ -494,13 +506,18 @@ mod tests {
     #[test]
     fn probes_are_judged_by_their_rates() {
         let half = Ratio::HALF;
-        let rate = TripCondition::Rate { share: half, window: 4, least: 4 };
+        let rate = TripCondition::Rate { share: half, window: 4, minimum_calls: 4 };
         // One of two probes fails. That reopens the breaker at a 50% threshold, but closes it at 60%.
         check(rate, "----..+-", "cccoooho");
         let max = Ratio::new(0.6).expect("a ratio");
-        check(TripCondition::Rate { share: max, window: 4, least: 4 }, "----..-+", "cccooohc");
+        check(TripCondition::Rate { share: max, window: 4, minimum_calls: 4 }, "----..-+", "cccooohc");
         // One call in three fails and one is slow, so neither rate reaches 50%.
-        let slow = TripCondition::Slow { slower: SimDuration::ms(500), share: half, window: 3, least: 3 };
+        let slow = TripCondition::Slow {
+            slow_call_threshold: SimDuration::ms(500),
+            share: half,
+            window: 3,
+            minimum_calls: 3,
+        };
         check(slow, "-~+", "ccc");
     }
 

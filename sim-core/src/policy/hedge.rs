@@ -28,7 +28,6 @@ pub struct HedgeConfig {
 /// Delay before a hedged copy.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "After")]
 pub enum HedgeDelay {
     /// Constant delay; 0 sends the copy at once.
     Fixed(SimDuration),
@@ -37,9 +36,8 @@ pub enum HedgeDelay {
         /// Percentile: `95%` hedges about 5% of the calls.
         share: Ratio,
         /// Delay to use until 100 latencies have been measured.
-        #[serde(alias = "initial_delay")]
-        #[describe(prefer_alias)]
-        first: SimDuration,
+        #[serde(alias = "first")]
+        initial_delay: SimDuration,
     },
 }
 
@@ -99,7 +97,9 @@ impl Hedge {
         }
         Some(match self.config.after {
             HedgeDelay::Fixed(span) => span,
-            HedgeDelay::Percentile { share, first } => self.window.quantile(share.get()).unwrap_or(first),
+            HedgeDelay::Percentile { share, initial_delay } => {
+                self.window.quantile(share.get()).unwrap_or(initial_delay)
+            }
         })
     }
     /// Returns true for tied requests, where the first copy to start cancels the other.

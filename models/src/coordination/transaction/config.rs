@@ -18,13 +18,11 @@ pub struct Transactions {
     /// Time after which a coordinator cancels an order that a service has not answered. Default: 5 s.
     pub timeout: SimDuration,
     /// Interval at which coordinators and services resend unanswered messages. Default: 200 ms.
-    #[serde(alias = "retry_interval")]
-    #[describe(prefer_alias)]
-    pub repeat: SimDuration,
+    #[serde(alias = "repeat")]
+    pub retry_interval: SimDuration,
     /// Share of orders that each service refuses, as with a declined card or goods out of stock. Default: 0%.
-    #[serde(alias = "refusal_rate")]
-    #[describe(prefer_alias)]
-    pub refusals: Ratio,
+    #[serde(alias = "refusals")]
+    pub refusal_rate: Ratio,
     /// Share of compensations that fail. A compensation undoes a service's step of a saga. Default: 0%.
     pub failing_compensations: Ratio,
     /// Maximum number of attempts at a compensation, after which it is abandoned. 0 means no limit. Default: 0.
@@ -99,7 +97,6 @@ pub enum Publish {
 /// Moment at which a client receives its reply.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "Answers")]
 pub enum ReplyPoint {
     /// When all services have done their part, or one has refused.
     #[default]
@@ -123,7 +120,6 @@ pub struct IdempotencyKeys {
 /// Moment at which a key is stored.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "Stored")]
 pub enum KeyWritePoint {
     /// Atomically with its order. If the order fails, the key is released.
     #[default]
@@ -144,8 +140,8 @@ impl Default for Transactions {
             protocol: Protocol::TwoPhase,
             replicated: false,
             timeout: SimDuration::secs(5),
-            repeat: SimDuration::ms(200),
-            refusals: Ratio::default(),
+            retry_interval: SimDuration::ms(200),
+            refusal_rate: Ratio::default(),
             failing_compensations: Ratio::default(),
             compensation_attempts: 0,
             deduplicate: true,
@@ -161,7 +157,7 @@ pub(super) const SERVICES: u32 = 3;
 /// The group of each service. Its only node has the suffix 0.
 pub(super) const GROUPS: [&str; SERVICES as usize] = ["orders", "payments", "stock"];
 
-/// Minimum of `timeout` and `repeat`, which bounds the number of messages.
+/// Minimum of `timeout` and `retry_interval`, which bounds the number of messages.
 const MIN_DURATION: SimDuration = SimDuration::ms(10);
 
 impl Transactions {
@@ -185,14 +181,14 @@ impl Transactions {
                 ),
             );
         }
-        for (field, length) in [("timeout", self.timeout), ("repeat", self.repeat)] {
+        for (field, length) in [("timeout", self.timeout), ("retry_interval", self.retry_interval)] {
             if length < MIN_DURATION {
                 return fail(field, format!("{MIN_DURATION} at least, found {length}"));
             }
         }
-        if self.replies_early() && self.refusals.get() > 0.0 {
+        if self.replies_early() && self.refusal_rate.get() > 0.0 {
             return fail(
-                "refusals",
+                "refusal_rate",
                 "0% with reply: AtOnce, because the client has its reply before a service refuses".into(),
             );
         }

@@ -30,9 +30,11 @@ impl Caller {
                 ctx.send(Peer::node(to.first + instance), Message::Probe { edge, round });
             }
         }
-        timers
-            .at(ctx.now() + SimDuration(check.timeout.0.min(check.every.0)), Wake::ProbeLate { edge, round });
-        timers.at(ctx.now() + check.every, Wake::Probe { edge });
+        timers.at(
+            ctx.now() + SimDuration(check.timeout.0.min(check.interval.0)),
+            Wake::ProbeLate { edge, round },
+        );
+        timers.at(ctx.now() + check.interval, Wake::Probe { edge });
     }
 
     /// Returns whether `round` is the latest round of an edge's health checks.

@@ -26,13 +26,11 @@ pub struct Autoscale {
     /// Rule that determines the number of instances.
     pub rule: ScaleRule,
     /// Interval between decisions. Default: 15 s, as for Kubernetes' `horizontal-pod-autoscaler-sync-period`.
-    #[serde(default = "fifteen_seconds", alias = "interval")]
-    #[describe(prefer_alias)]
-    pub every: SimDuration,
+    #[serde(default = "fifteen_seconds", alias = "every")]
+    pub interval: SimDuration,
     /// Interval at which instances report their load, as a mean since the last report. Default: 15 s, as in Kubernetes.
-    #[serde(default = "fifteen_seconds", alias = "report_interval")]
-    #[describe(prefer_alias)]
-    pub reports: SimDuration,
+    #[serde(default = "fifteen_seconds", alias = "reports")]
+    pub report_interval: SimDuration,
     /// Delay of metrics: time until a report is available for decisions. Default: 0.
     #[serde(default)]
     pub delay: SimDuration,
@@ -107,7 +105,7 @@ pub enum Level {
 /// Scaling behaviour in one direction: stabilisation, cooldown, tolerance and rate limits.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
-#[serde(rename = "Pace")]
+#[describe(alias = "Pace")]
 pub struct ScalingBehavior {
     /// Stabilisation window: scaling up uses the lowest recommendation in this window, and scaling down the highest.
     /// Default: 0 for `up` and 300 s for `down`, as for Kubernetes' `stabilizationWindowSeconds`.
@@ -125,7 +123,6 @@ pub struct ScalingBehavior {
 /// Limit on how fast the number of instances changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[serde(rename = "PaceLimit")]
 pub enum ScalingLimit {
     /// At most this many instances per period.
     Instances(u32, SimDuration),
@@ -172,8 +169,8 @@ impl Autoscale {
             max,
             start,
             rule,
-            every: fifteen_seconds(),
-            reports: fifteen_seconds(),
+            interval: fifteen_seconds(),
+            report_interval: fifteen_seconds(),
             delay: SimDuration::ZERO,
             up: ScalingBehavior::default(),
             down: ScalingBehavior::default(),
@@ -201,7 +198,7 @@ impl Autoscale {
             return Err(("min", reason.into()));
         }
         self.start.validate().map_err(|reason| ("start", reason))?;
-        for (field, span) in [("every", self.every), ("reports", self.reports)] {
+        for (field, span) in [("interval", self.interval), ("report_interval", self.report_interval)] {
             if span < MIN_INTERVAL {
                 return Err((field, format!("at least {MIN_INTERVAL}")));
             }
@@ -291,7 +288,7 @@ mod tests {
         for (text, field) in [
             ("min: 5, max: 4, rule: Target([Cpu(\"60%\")])", "max"),
             ("min: 0, max: 4, rule: Target([Cpu(\"60%\")])", "min"),
-            ("max: 4, rule: Target([Cpu(\"60%\")]), every: \"0\"", "every"),
+            ("max: 4, rule: Target([Cpu(\"60%\")]), every: \"0\"", "interval"),
             ("max: 4, rule: Target([])", "rule"),
             ("max: 4, rule: Target([Cpu(\"0%\")])", "rule"),
             ("max: 4, rule: Steps(up: [(Queue(10), 0)])", "rule"),

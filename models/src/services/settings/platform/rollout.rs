@@ -18,9 +18,8 @@ pub struct Rollout {
     /// Time at which the first rollout begins.
     pub from: SimDuration,
     /// Interval between rollouts. A new rollout supersedes an unfinished one. Default: a single rollout.
-    #[serde(default, alias = "interval")]
-    #[describe(prefer_alias)]
-    pub every: Option<SimDuration>,
+    #[serde(default, alias = "every")]
+    pub interval: Option<SimDuration>,
     /// Order in which instances start and stop. Default: `Rolling()`.
     #[serde(default)]
     pub strategy: Strategy,
@@ -88,9 +87,8 @@ impl Default for Strategy {
 pub struct Version {
     /// Probability that a rollout deploys this version. Otherwise it deploys a version that behaves like the old one.
     /// Default: 100%.
-    #[serde(default = "always", alias = "probability")]
-    #[describe(prefer_alias)]
-    pub chance: Ratio,
+    #[serde(default = "always", alias = "chance")]
+    pub probability: Ratio,
     /// Steps that an instance runs for each call. Default: the old version's steps.
     #[serde(default)]
     pub steps: Option<Vec<Step>>,
@@ -98,9 +96,8 @@ pub struct Version {
     #[serde(default)]
     pub routes: IndexMap<String, Vec<Step>>,
     /// Memory leak: a process runs out of memory and is killed after this many requests. Default: none.
-    #[serde(default, alias = "requests_until_oom")]
-    #[describe(prefer_alias)]
-    pub leak: Option<u32>,
+    #[serde(default, alias = "leak")]
+    pub requests_until_oom: Option<u32>,
 }
 
 /// Automatic rollback: a rollout is reversed if too few requests to the new instances succeed, or if it stops making
@@ -160,8 +157,8 @@ impl Rollout {
     /// # Errors
     /// Returns the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), (&'static str, String)> {
-        if self.every.is_some_and(|every| every < MIN_INTERVAL) {
-            return Err(("every", format!("at least {MIN_INTERVAL}")));
+        if self.interval.is_some_and(|every| every < MIN_INTERVAL) {
+            return Err(("interval", format!("at least {MIN_INTERVAL}")));
         }
         if let Strategy::Canary { steps, .. } = &self.strategy
             && let Some(pair) = steps.windows(2).find(|pair| pair[1].0 < pair[0].0)
@@ -177,8 +174,8 @@ impl Rollout {
         {
             return Err(("strategy", "max_surge and max_unavailable: at least one of them above 0".into()));
         }
-        if self.version.as_ref().is_some_and(|version| version.leak == Some(0)) {
-            return Err(("version.leak", "at least 1".into()));
+        if self.version.as_ref().is_some_and(|version| version.requests_until_oom == Some(0)) {
+            return Err(("version.requests_until_oom", "at least 1".into()));
         }
         match &self.rollback {
             Some(rollback) if rollback.interval < MIN_INTERVAL => {
@@ -227,10 +224,10 @@ mod tests {
     #[test]
     fn nonsense_is_refused_with_its_field() {
         for (text, field) in [
-            ("every: Some(\"0s\")", "every"),
+            ("every: Some(\"0s\")", "interval"),
             ("strategy: Rolling(max_surge: 0, max_unavailable: \"0%\")", "strategy"),
             ("strategy: Canary(steps: [(\"50%\", \"1s\"), (\"20%\", \"1s\")])", "strategy"),
-            ("version: Some((leak: Some(0)))", "version.leak"),
+            ("version: Some((leak: Some(0)))", "version.requests_until_oom"),
             ("rollback: Some((share: 0.9, interval: \"0s\"))", "rollback.interval"),
             ("rollback: Some((share: 0.9, progress_deadline: \"0s\"))", "rollback.progress_deadline"),
         ] {

@@ -323,7 +323,7 @@ impl Server {
     }
 
     /// Counts a finished request towards the decision whether to roll back. Kills the process if its version leaks
-    /// memory and has served `leak` requests.
+    /// memory and has served `requests_until_oom` requests.
     #[inline]
     pub(super) fn count_for_rollout(&mut self, outcome: Outcome, took: SimDuration, env: &mut Env<'_, '_>) {
         let Some(pod) = &mut self.pod else { return };
@@ -340,7 +340,7 @@ impl Server {
             .version
             .as_ref()
             .filter(|_| self.lifecycle.runs_new_version())
-            .and_then(|version| version.leak);
+            .and_then(|version| version.requests_until_oom);
         if leak == Some(pod.served) {
             env.ctx.mark("out of memory");
             self.schedule_task(SimDuration::ZERO, KubeletEvent::Kill, env);
