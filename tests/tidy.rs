@@ -42,6 +42,8 @@ const CODE: &[&str] = &[
     "models",
     "checks",
     "scenarios",
+    "bugs",
+    "studies",
     "reports/src",
     "reports/tests",
     "squall-tokio",
@@ -144,11 +146,11 @@ fn folders_of_source_are_small() {
 /// Without the macro, a model's event loop compiles in `scenarios`, which is optimised for size.
 #[test]
 fn built_in_models_compile_their_own_event_loops() {
-    let sources = files(&["models/src"], ".rs").into_iter().filter(|path| !shown(path).contains("compat"));
+    let sources = files(&["models/src"], ".rs").into_iter();
     let elsewhere = sources.filter_map(|path| {
         let text = fs::read_to_string(&path).expect("text");
-        let is_missing = text.matches(" Model for ").count() > text.matches("built_in_model!();").count();
-        is_missing.then(|| format!("{}: add `built_in_model!();` to its `impl Model`", shown(&path)))
+        let is_missing = text.matches(" Model for ").count() > text.matches("built_in_hooks!(").count();
+        is_missing.then(|| format!("{}: take its `HOOKS` from `built_in_hooks!`", shown(&path)))
     });
     none(elsewhere.collect());
 }
@@ -163,10 +165,9 @@ fn there_is_one_clippy_file_and_no_glob_import() {
             let code = line.trim();
             let is_glob =
                 (code.starts_with("use ") || code.starts_with("pub use ")) && code.ends_with("::*;");
-            // Glob re-exports are allowed only for the `compat` module's released names and for the alias crate
-            // `checks`. A template is a user's program, and imports the prelude.
+            // A template is a user's program, and imports the prelude.
             let is_glob = is_glob && !shown(&path).starts_with("src/templates/");
-            if is_glob && !code.contains("crate::compat::") && code != "pub use squall_checks::*;" {
+            if is_glob {
                 complaints.push(format!("{}:{}: a glob import", shown(&path), number + 1));
             }
         }
@@ -188,7 +189,7 @@ fn unfinished_work_is_not_left_lying() {
     let mut complaints = Vec::new();
     for path in files(CODE, ".rs")
         .into_iter()
-        .chain(files(&["scenarios", "tools/devtools"], ".ron"))
+        .chain(files(&["scenarios", "bugs", "studies", "tools/devtools"], ".ron"))
         .chain(files(&["book/src"], ".md"))
     {
         for (number, line) in fs::read_to_string(&path).expect("text").lines().enumerate() {
@@ -252,11 +253,13 @@ fn every_test_file_runs() {
     let mut forgotten = Vec::new();
     for folder in [
         ".",
-        "scenarios/import",
+        "studies/import",
         "sim-core",
         "models",
-        "checks/squall-checks",
+        "checks",
         "scenarios",
+        "bugs",
+        "studies",
         "reports",
         "programs/supervisor",
         "squall-tokio",
@@ -282,7 +285,15 @@ fn every_test_file_runs() {
 /// `tools/xtask/src/ci/long_tests.rs` runs the long tests of these folders only.
 #[test]
 fn every_long_test_runs() {
-    let covered = ["tests/", "models/tests/", "scenarios/src/", "scenarios/tests/"];
+    let covered = [
+        "tests/",
+        "models/tests/",
+        "scenarios/src/",
+        "scenarios/tests/",
+        "bugs/",
+        "studies/src/",
+        "studies/tests/",
+    ];
     let mut others = files(CODE, ".rs");
     others.retain(|path| !covered.iter().any(|folder| path.starts_with(root().join(folder))));
     others.retain(|path| fs::read_to_string(path).expect("text").contains("debug_assertions, ignore"));
@@ -322,8 +333,10 @@ fn packages_include_their_own_files_only() {
         "sim-core/files",
         "sim-core",
         "models",
-        "checks/squall-checks",
+        "checks",
         "scenarios",
+        "bugs",
+        "studies",
         "reports",
         "reports/player",
         "src",

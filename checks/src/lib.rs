@@ -1,4 +1,5 @@
 //! Consistency checkers, property checks and metrics for simulated runs and external histories.
+//! This crate is internal, and has no stable API.
 //!
 //! `histories` reads and writes history files, `query` checks them by model name, and `stats` summarizes many runs. All
 //! depend only on histories and run records, never on a protocol's internals.

@@ -1,7 +1,8 @@
 //! Squall's models: protocols and services, written as state machines that run on the engine. They are grouped by
 //! family, and `kit` has the parts that they share.
+//! This crate is internal, and has no stable API.
 //!
-//! A model depends only on the engine, never on scenarios, checkers or files. To write one, implement [`Model`].
+//! A model depends only on the engine, never on scenarios, checkers or files. To write one, implement [`interface::Model`].
 //!
 //! Each family of models is a feature. All are on by default.
 //!

@@ -39,7 +39,7 @@ fn primaries(seed: u64) -> BTreeSet<u32> {
         clock: ClockConfig::default(),
         places: Vec::new(),
     };
-    model.validate(&cluster).expect("sound settings");
+    model.check_settings(&cluster).expect("sound settings");
     let latency = Distribution::Uniform { min: SimDuration::us(200), max: SimDuration::ms(4) };
     let usual = WorldConfig::new(seed, 4, (), LinkConfig::with_latency(latency), vec![clients(4, 5.0)]);
     let mut faults = network_chaos();

@@ -249,7 +249,7 @@ fn a_follower_begins_where_its_leader_has_removed_what_it_lacks() {
 
 #[test]
 fn settings_that_cannot_work_are_refused_by_name() {
-    let check = |settings: PartitionedLog, nodes| settings.check(nodes).expect_err("refused").0;
+    let check = |settings: PartitionedLog, nodes| settings.check(nodes).expect_err("refused").path;
     let usual = PartitionedLog::default;
     assert_eq!(usual().check(5), Ok(()));
     for nodes in 0..3 {

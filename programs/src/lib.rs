@@ -1,7 +1,8 @@
 //! Runs programs that speak Maelstrom's protocol as the nodes of a simulation.
+//! This crate is internal, and has no stable API.
 //!
 //! Each node hosts one process under the supervisor. The engine's clients invoke operations as for any model, and the
-//! host translates them to requests in JSON. Scenario files and `squall test` are the interface; this crate has no API.
+//! host translates them to requests in JSON.
 
 pub mod checks;
 pub mod config;

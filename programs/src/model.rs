@@ -9,6 +9,7 @@ use models::interface::capabilities::{
 };
 use models::interface::exchanges::{Exchanges, Logged, Turn};
 use models::interface::external::External;
+use models::interface::hooks::Hooks;
 use models::interface::{Cluster, Delays, Knob, Model, NodeState, StateView};
 use sim_core::clients::{ClientConfig, Refiner};
 use sim_core::engine::nodes::any_node::{AnyMessage, AnyTimer};
@@ -57,7 +58,12 @@ impl Model for Program {
 
     const NAME: &'static str = "Program";
     const SUMMARY: &'static str = "your own program, in any language, that speaks Maelstrom's protocol";
-    const TYPED_LOOP: bool = false;
+    const HOOKS: Hooks<Self> = Hooks {
+        has_typed_loop: false,
+        capabilities: Self::capabilities,
+        probes: Self::probes,
+        ..Hooks::NONE
+    };
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Arc<Session>>> {
         let session = Arc::new(Session::new(self, cluster.nodes));
@@ -81,7 +87,7 @@ impl Model for Program {
         consent::admit(self).map(drop).map_err(|message| ConfigError { path: "bin".into(), message })
     }
 
-    fn validate_versions(&self) -> Result<(), (String, String)> {
+    fn validate_versions(&self) -> Result<(), ConfigError> {
         Err(("bin".into(), "all nodes run the same program; remove `cluster.versions`".into()))
     }
 
@@ -96,7 +102,9 @@ impl Model for Program {
     fn offers(&self, call: &Call) -> bool {
         self.workload.offers(call)
     }
+}
 
+impl Program {
     fn capabilities(&self) -> Capabilities<'_> {
         Capabilities {
             clients: Some(self),
@@ -113,7 +121,7 @@ impl Model for Program {
 }
 
 impl ClientRules for Program {
-    fn check_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
+    fn check_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), ConfigError> {
         for (index, group) in clients.iter().enumerate() {
             if let Routing::Node(node) | Routing::LocalFrom(node) | Routing::StickyFrom(node) = group.routing
                 && node >= cluster.nodes

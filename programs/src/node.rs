@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use sim_core::nodes::hooks::Hooks;
 use sim_core::types::vocabulary::ANY_KIND;
 use sim_core::{Context, Node, PayloadItem, Peer, Reply, Request, Value};
 
@@ -29,8 +30,12 @@ impl Node for ProgramNode {
     type Timer = Timer;
 
     const MESSAGE_KINDS: &'static [&'static str] = &[ANY_KIND];
-    /// See `latency-for` in Maelstrom's net.clj.
-    const DELAYS_LOOPBACK: bool = true;
+    const HOOKS: Hooks<Self> = Hooks {
+        // See `latency-for` in Maelstrom's net.clj.
+        delays_loopback: true,
+        managed_nodes: Self::managed_nodes,
+        ..Hooks::NONE
+    };
 
     fn boot(session: &Arc<Session>, ctx: &mut Context<'_, Message, Timer>) -> ProgramNode {
         if ctx.me() == session.services() {
@@ -63,10 +68,6 @@ impl Node for ProgramNode {
         }
     }
 
-    fn managed_nodes(_: &Arc<Session>) -> u32 {
-        1
-    }
-
     fn progress(&self) -> u64 {
         if let ProgramNode::Host(host) = self { host.state.progress() } else { 0 }
     }
@@ -81,6 +82,12 @@ impl Node for ProgramNode {
 
     fn carries(message: &Message, emit: &mut dyn FnMut(PayloadItem<'_>)) {
         message.for_each_number(&mut |number| emit(PayloadItem::Value(&Value::Int(number))));
+    }
+}
+
+impl ProgramNode {
+    fn managed_nodes(_: &Arc<Session>) -> u32 {
+        1
     }
 }
 

@@ -1,5 +1,6 @@
 //! The player's static assets: HTML, CSS, JavaScript modules and the compiled engine. The `reports` crate combines them
 //! with a run.
+//! This crate is internal, and has no stable API.
 
 /// The HTML of the player.
 pub const FRAME: &str = include_str!("player.html");
@@ -8,11 +9,9 @@ pub const FRAME: &str = include_str!("player.html");
 pub const STYLE: &str = include_str!("dist/player.css");
 
 /// The script of the course's pages.
-#[doc(hidden)]
 pub const COURSE_SCRIPT: &str = include_str!("dist/course.js");
 
 /// The style sheet of the course's pages.
-#[doc(hidden)]
 pub const COURSE_STYLE: &str = include_str!("dist/course.css");
 
 /// The WebAssembly engine: its build ID, a newline, then the xz-compressed module in base64. `None` unless

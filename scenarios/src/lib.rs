@@ -1,7 +1,8 @@
 //! Squall's scenario file format, the built-in library of scenarios, and the code that runs them.
+//! This crate is internal, and has no stable API.
 //!
-//! [`load()`] reads a scenario from a file or the library and applies overrides. [`commands`] has one function for each
-//! way to run it. A [`Capsule`] stores one reproducible run in a file.
+//! `resolve` reads a scenario from a file or the library and applies overrides. `runner` runs it with one seed, and
+//! `explore` with many.
 //!
 //! ```
 //! let scenario = scenarios::resolve::load("solo/restart", &["run.duration=5s".into()])?;

@@ -6,7 +6,7 @@ use models::interface::{Cluster, Model};
 use scenarios::resolve::load;
 use scenarios::runner::determinism::check_model;
 use serde::{Deserialize, Serialize};
-use sim_core::{Context, Describe, Node, NodeGroup, Peer, Reply, Request, SimDuration};
+use sim_core::{ConfigError, Context, Describe, Node, NodeGroup, Peer, Reply, Request, SimDuration};
 
 /// Global state that leaks from one run into the next.
 static LEAK: AtomicU64 = AtomicU64::new(0);
@@ -49,7 +49,7 @@ impl Model for Leaky {
     type Invariants = ();
     const NAME: &'static str = "leaky";
     const SUMMARY: &'static str = "deliberately nondeterministic";
-    fn validate(&self, _: &Cluster) -> Result<(), (String, String)> {
+    fn check_settings(&self, _: &Cluster) -> Result<(), ConfigError> {
         Ok(())
     }
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<bool>> {

@@ -2,6 +2,7 @@
 
 use sim_core::engine::WorldConfig;
 use sim_core::faults::{Fault, FaultKind, FaultSpec, StallScope, Trigger, TriggerCondition};
+use sim_core::nodes::hooks::Hooks;
 use sim_core::{
     Bytes, Context, Crash, Distribution, LinkConfig, Node, Peer, Ratio, SimDuration, SyncId, SyncResult,
     Target, Time, World,
@@ -135,8 +136,8 @@ impl Node for Host {
     type Config = ();
     type Message = ();
     type Timer = ();
-
-    const HAS_MACHINE: bool = true;
+    const HOOKS: Hooks<Self> =
+        Hooks { has_machine: true, on_delegated_fault: Self::on_delegated_fault, ..Hooks::NONE };
 
     fn boot((): &(), ctx: &mut Context<'_, (), ()>) -> Host {
         ctx.log(format!("node {} is up", ctx.me().index()));
@@ -158,7 +159,9 @@ impl Node for Host {
             ctx.delegated_faults().iter().map(|injection| injection.fault.name()).collect(),
         ));
     }
+}
 
+impl Host {
     fn on_delegated_fault(&mut self) -> Option<()> {
         Some(())
     }

@@ -4,6 +4,7 @@ use std::error::Error;
 use std::fmt::Debug;
 
 use models::interface::capabilities::Capabilities;
+use models::interface::hooks::Hooks;
 use models::interface::{Cluster, Knob, Model, NodeState, StateView};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -98,6 +99,7 @@ impl<S: Service> Model for Tokio<S> {
 
     const NAME: &'static str = S::NAME;
     const SUMMARY: &'static str = S::SUMMARY;
+    const HOOKS: Hooks<Self> = Hooks { capabilities: Self::capabilities, ..Hooks::NONE };
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Setup<S>>> {
         let groups = self.0.groups(cluster.nodes);
@@ -105,13 +107,6 @@ impl<S: Service> Model for Tokio<S> {
             groups.iter().flat_map(|(name, count)| (0..*count).map(move |index| format!("{name}{index}")));
         let setup = Setup::new(self.0.clone(), names.collect(), 0);
         groups.iter().map(|(name, count)| cluster.group(name, *count, setup.clone())).collect()
-    }
-
-    fn capabilities(&self) -> Capabilities<'_> {
-        Capabilities {
-            runtime: Some(&const { TokioRuntime { model: S::NAME, has_plain_names: false } }),
-            ..Capabilities::default()
-        }
     }
 
     fn inspect(state: NodeState<'_, Self>, view: &mut StateView<'_>) {
@@ -143,5 +138,14 @@ impl<S: Service> Model for Tokio<S> {
 
     fn terminology() -> Terminology {
         S::terminology()
+    }
+}
+
+impl<S: Service> Tokio<S> {
+    fn capabilities(&self) -> Capabilities<'_> {
+        Capabilities {
+            runtime: Some(&const { TokioRuntime { model: S::NAME, has_plain_names: false } }),
+            ..Capabilities::default()
+        }
     }
 }

@@ -28,7 +28,7 @@ pub(crate) enum Slot<T> {
     Full(T),
 }
 
-// Released types are unwind safe. A panic ends the run, so nothing sees a broken value.
+// The public types are unwind safe. A panic ends the run, so nothing sees a broken value.
 impl<T> UnwindSafe for Shared<T> {}
 impl<T> RefUnwindSafe for Shared<T> {}
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use models::interface::capabilities::Capabilities;
+use models::interface::hooks::Hooks;
 use models::interface::{Cluster, Model, NodeState, StateView};
 use scenarios::format::schema::registry;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -115,6 +116,7 @@ impl<N: Node + Debug + 'static> Model for TestNodes<N> {
 
     const NAME: &'static str = "TestNodes";
     const SUMMARY: &'static str = "the nodes of a test";
+    const HOOKS: Hooks<Self> = Hooks { capabilities: Self::capabilities, ..Hooks::NONE };
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<N::Config>> {
         cluster.alike((self.nodes.config)())
@@ -124,14 +126,16 @@ impl<N: Node + Debug + 'static> Model for TestNodes<N> {
         Invariants(self.nodes.invariants.iter().map(|fresh| fresh()).collect())
     }
 
-    fn capabilities(&self) -> Capabilities<'_> {
-        Capabilities { requires_invariants: !self.nodes.invariants.is_empty(), ..Capabilities::default() }
-    }
-
     fn inspect(state: NodeState<'_, Self>, view: &mut StateView<'_>) {
         if let NodeState::Up(node) = state {
             view.text(|| format!("{node:?}"));
         }
+    }
+}
+
+impl<N: Node + Debug + 'static> TestNodes<N> {
+    fn capabilities(&self) -> Capabilities<'_> {
+        Capabilities { requires_invariants: !self.nodes.invariants.is_empty(), ..Capabilities::default() }
     }
 }
 

@@ -1,7 +1,7 @@
 //! Renders messages as a text sequence diagram: a column for each node and client, with time running downward.
 
-use sim_core::observers::trace::TraceLine;
 use scenarios::format::escape::visible;
+use sim_core::observers::trace::TraceLine;
 
 /// Maximum number of columns. With more participants, no diagram is drawn.
 const COLUMNS_MAX: usize = 12;

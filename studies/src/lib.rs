@@ -1,4 +1,5 @@
 //! Studies that choose a setting or a design: `compare`, `sweep`, `metastable`, `capacity` and `advise`.
+//! This crate is internal, and has no stable API.
 //!
 //! `options` parses their shared options, `bad_days` lists the failures that they try, and `harm` is the rule by which they
 //! judge what users get. `varied` finds the settings in which candidates differ, `intervals` the errors of their means,

@@ -2,7 +2,8 @@
 
 use std::cell::Cell;
 
-use models::interface::{Cluster, Loop, Model};
+use models::interface::hooks::Hooks;
+use models::interface::{Cluster, Model};
 use scenarios::format::schema::registry;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::{RunOptions, run};
@@ -27,10 +28,15 @@ impl Model for Quick {
     type Invariants = NoDozen;
     const NAME: &'static str = "Quick";
     const SUMMARY: &'static str = "nodes that know the answer";
-    const FAST: Option<Loop<Quick>> = Some(|world, until, mut invariants| {
-        HAS_LOOPED.set(true);
         world.run(until, &mut invariants)
     });
+    const HOOKS: Hooks<Self> = Hooks {
+fast_loop: Some(|world, until, mut invariants| {
+        HAS_LOOPED.set(true),
+..Hooks::NONE
+    };
+
+
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<i64>> {
         cluster.alike(self.answer)
     }

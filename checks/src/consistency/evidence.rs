@@ -8,7 +8,6 @@ use crate::intern::Table;
 impl NamedHistory<'_> {
     /// Returns why a check of the order of operations has nothing to judge, and how to get evidence. Returns `None` if
     /// some operation returned the state of a key after another had begun to update it.
-    #[doc(hidden)]
     #[must_use]
     pub fn order_vacuity(self) -> Option<&'static str> {
         let entries = &self.history.entries;

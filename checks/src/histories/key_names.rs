@@ -50,14 +50,12 @@ impl<'h> From<&'h History> for NamedHistory<'h> {
 impl KeyNames {
     /// Formats a key for messages: `"acct/x"`, its number, or `x0` for a simulated run.
     #[must_use]
-    #[doc(hidden)]
     pub fn key_label(&self, key: Key) -> String {
         self.text(key).map_or_else(|| self.name(key), |name| format!("{name:?}"))
     }
 
     /// Formats a process for messages: `process 7`, or a client name such as `c2` for a simulated run.
     #[must_use]
-    #[doc(hidden)]
     pub fn process_label(&self, process: u32) -> String {
         self.client(process).map_or_else(|| format!("process {process}"), |client| client.to_string())
     }

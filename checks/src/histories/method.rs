@@ -8,7 +8,6 @@ use super::syntax::value::Datum;
 
 /// An operation with a reserved method number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum Method {
     Echo,
     /// Requests a unique ID.

@@ -37,7 +37,6 @@ pub use sim_core::Value;
 
 pub use clock::Clock;
 pub use keys::KeyNames;
-#[doc(hidden)]
 pub use method::Method;
 pub(crate) use method::REBALANCE;
 pub use method::workload_call;

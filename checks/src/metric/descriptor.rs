@@ -123,14 +123,3 @@ pub(super) const fn flat<const N: usize>(declared: &[&[Declared]]) -> [MetricDes
     }
     all
 }
-
-/// Returns the name and description of each metric.
-pub(super) const fn pairs<const N: usize>(metrics: &[MetricDescriptor]) -> [(&'static str, &'static str); N] {
-    let mut all = [("", ""); N];
-    let mut index = 0;
-    while index < N {
-        all[index] = (metrics[index].name, metrics[index].text);
-        index += 1;
-    }
-    all
-}

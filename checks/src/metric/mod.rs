@@ -32,7 +32,7 @@ use sim_core::{Entry, Time};
 
 pub use availability::leadership::{elections_won, leaderless, leads};
 pub(crate) use availability::recovery::downtime;
-pub use availability::recovery::{resolution, sustained_recovery};
+pub use availability::recovery::resolution;
 pub use custom::{add, all, is_extended};
 pub use descriptor::{MetricDescriptor, Metrics};
 
@@ -155,12 +155,8 @@ const DECLARED: [&[Declared]; 22] = [
 
 const COUNT: usize = descriptor::count(&DECLARED);
 
-/// The built-in metrics. [`all`] also includes custom metrics.
+/// The built-in metrics. In a name, `<…>` is a variable part. [`all`] also includes custom metrics.
 pub const METRICS: &[MetricDescriptor] = &descriptor::flat::<COUNT>(&DECLARED);
-
-/// The name and description of each built-in metric. `<…>` is a placeholder for a variable part.
-#[deprecated = "METRICS also says which way each is better"]
-pub const CATALOGUE: &[(&str, &str)] = &descriptor::pairs::<COUNT>(METRICS);
 
 /// Looks up a metric's descriptor by name. An exact match takes priority over a pattern, and a client's pattern over
 /// the others.

@@ -1,4 +1,4 @@
-//! The `Check` trait, with which crates define further checks for scenario files. Users implement its released form.
+//! The `Check` trait, with which crates define further checks for scenario files.
 //!
 //! A check evaluates the record of a finished run. Properties that are checked during a run are invariants of a model.
 

@@ -7,11 +7,13 @@
 //! of each accepted one. The nodes generate the load themselves, without clients.
 
 use serde::{Deserialize, Serialize};
+use sim_core::nodes;
 use sim_core::nodes::Connections;
 use sim_core::policy::backoff::Backoff;
-use sim_core::{Call, Context, Describe, Node, NodeGroup, Peer, SimDuration};
+use sim_core::{Call, ConfigError, Context, Describe, Node, NodeGroup, Peer, SimDuration};
 
-use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary, built_in_model};
+use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
 
 /// Contention for one row under optimistic concurrency.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
@@ -50,8 +52,7 @@ impl Node for ContentionNode {
     type Config = Contention;
     type Message = Message;
     type Timer = ();
-
-    const TRANSPORT: Connections = Connections::PER_CALL;
+    const HOOKS: nodes::hooks::Hooks<Self> = nodes::hooks::Hooks::over(Connections::PER_CALL);
 
     fn boot(config: &Contention, ctx: &mut Ctx<'_>) -> ContentionNode {
         if ctx.me() != ROW {
@@ -100,17 +101,18 @@ impl Model for Contention {
         marks: &["accepted", "write"],
         messages: <ContentionNode as Node>::MESSAGE_KINDS,
     });
+    const HOOKS: Hooks<Self> = built_in_hooks!(Contention);
 
-    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         if cluster.nodes < 2 {
-            return Err((
-                "cluster.nodes".into(),
-                "must be at least 2: one node for the row and one writer".into(),
+            return Err(ConfigError::new(
+                "cluster.nodes",
+                "must be at least 2: one node for the row and one writer",
             ));
         }
         sim_core::policy::retry::RetryConfig { attempts: 1, backoff: self.backoff, budget: None }
             .validate()
-            .map_err(|reason| ("backoff".into(), reason))
+            .map_err(|reason| ConfigError::new("backoff", reason))
     }
 
     fn offers(&self, _: &Call) -> bool {
@@ -126,6 +128,4 @@ impl Model for Contention {
         out.put("version", node.version);
         out.put("rejected writes", node.attempt);
     }
-
-    built_in_model!();
 }

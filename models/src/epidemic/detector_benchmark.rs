@@ -8,10 +8,11 @@
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use sim_core::{Call, Context, Describe, Node, NodeGroup, Peer, SimDuration};
+use sim_core::{Call, ConfigError, Context, Describe, Node, NodeGroup, Peer, SimDuration};
 
 use crate::interface::facts::{Beliefs, Heartbeats};
-use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary, built_in_model};
+use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
 use crate::kit::detector::{Detector, PeerMonitor};
 
 /// A benchmark for failure detectors: nodes in a ring send heartbeats and monitor each other.
@@ -174,17 +175,18 @@ impl Model for Detectors {
 
     const WORDS: Option<Vocabulary> =
         Some(Vocabulary { roles: &[], marks: &["suspected", "trusted again"], messages: &["heartbeat"] });
+    const HOOKS: Hooks<Self> = built_in_hooks!(Detectors);
 
-    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         if self.interval == SimDuration::ZERO {
-            return Err(("interval".into(), "more than 0".into()));
+            return Err(ConfigError::new("interval", "more than 0"));
         }
-        let under = |(path, reason): (String, String)| (format!("detector.{path}"), reason);
+        let under = |error: ConfigError| error.within("detector");
         self.detector.validate(self.interval).map_err(under)?;
         if self.watchers == 0 || self.watchers >= cluster.nodes {
             let message =
                 format!("must be 1 to {} (the number of other nodes)", cluster.nodes.saturating_sub(1));
-            return Err(("watchers".into(), message));
+            return Err(ConfigError::new("watchers", message));
         }
         Ok(())
     }
@@ -211,6 +213,4 @@ impl Model for Detectors {
             node.show_facts(out);
         }
     }
-
-    built_in_model!();
 }

@@ -1,4 +1,4 @@
-//! Optional capabilities of a model. Generic code asks [`Model::capabilities`](super::Model) for one, and never for the
+//! Optional capabilities of a model. Generic code asks the hook `capabilities` for one, and never for the
 //! model's name. A new fact about models becomes a method of a capability, or a new capability.
 
 use sim_core::clients::ClientConfig;
@@ -8,11 +8,12 @@ use sim_core::policy::custom::decision::Decision;
 use sim_core::policy::custom::settings::CustomPolicy;
 use sim_core::records::Unready;
 use sim_core::records::audit::{Contract, Fact};
-use sim_core::{Node, NodeGroup, Peer, SimDuration, Time, TraceSpan};
+use sim_core::{ConfigError, Node, NodeGroup, Peer, SimDuration, Time, TraceSpan};
 
 use super::deadlock::Deadlocks;
 use super::exchanges::Exchanges;
 use super::external::External;
+use super::hooks::capabilities_of;
 use super::planning::{Planning, Ranged};
 use super::progress::ProgressProbe;
 use super::runtime::Runtime;
@@ -67,7 +68,7 @@ pub enum StartUpWait {
     Pause,
 }
 
-/// A cluster with nodes that [`Model::NODE_COUNT`](super::Model) does not count.
+/// A cluster with nodes that the hook `node_count` does not count.
 pub trait Sizing {
     /// Returns the number of those nodes. The settings may be invalid.
     fn other_nodes(&self) -> u32;
@@ -79,9 +80,9 @@ pub trait ClientRules {
     ///
     /// # Errors
     /// Returns the invalid field as a path in the scenario (`clients[0].routing`), and the reason.
-    fn check_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)>;
+    fn check_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), ConfigError>;
 
-    /// Returns the number of nodes that stand for the users' machines. See [`Node::user_nodes`].
+    /// Returns the number of nodes that stand for the users' machines. See the node's hook `user_nodes`.
     fn user_nodes(&self) -> u32 {
         0
     }
@@ -130,7 +131,7 @@ pub trait RoleWords {
 
 /// Returns the words of [`RoleWords`] for a model, whether or not it has that capability.
 pub(crate) fn role_words_of<M: Model>(model: &M) -> Vec<(&'static str, &'static str)> {
-    match (model.capabilities().roles, M::WORDS) {
+    match (capabilities_of(model).roles, M::WORDS) {
         (Some(roles), _) => roles.role_words(None),
         (None, None) => M::terminology().role_names().map(|role| (role, role)).collect(),
         (None, words) => own_names(words),

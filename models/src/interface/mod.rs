@@ -9,6 +9,7 @@ pub mod exchanges;
 pub mod external;
 pub mod facts;
 pub mod file_system;
+pub mod hooks;
 mod knob;
 mod node_count;
 pub mod planning;
@@ -20,45 +21,33 @@ pub mod spans;
 mod state_view;
 pub mod surviving_writes;
 
-use std::ops::ControlFlow;
-
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sim_core::{
-    Call, Clock, ClockConfig, ConfigError, ConsistencyLevel, Describe, DiskConfig, Key, NetworkConfig, Node,
-    NodeGroup, Observer, Peer, ProcessorConfig, SimDuration, Terminology, Time, TraceSpan, Value, Violation,
-    World,
+    Call, Clock, ClockConfig, ConfigError, ConsistencyLevel, Describe, DiskConfig, Key, Node, NodeGroup,
+    Observer, Peer, ProcessorConfig, SimDuration, Terminology, Time, TraceSpan, Value,
 };
 
 pub use sim_core::Vocabulary;
 
-use capabilities::{Capabilities, Probes};
+use hooks::Hooks;
 pub use knob::Knob;
 pub use node_count::NodeCount;
-use runnable::Runnable;
-pub(crate) use runnable::built_in_model;
 use spans::SpanKind;
 pub use state_view::{NodeState, StateView};
 use surviving_writes::SurvivingWrites;
 
 /// Start of the mark for a service that gets more load than its capacity is known for. The service's name follows.
-#[doc(hidden)]
 pub const PAST_RECORDED_LOAD: &str = "past the recorded load: ";
 
 /// Whether this is a native build without debug assertions. Every model then gets an event loop of its own.
-#[doc(hidden)]
 pub const IS_RELEASE_BUILD: bool = !cfg!(any(debug_assertions, target_family = "wasm"));
-
-/// An event loop specialised for model `M`. It runs the simulation until the given time, and checks the invariants if
-/// any are passed.
-pub type Loop<M> =
-    fn(&mut World<<M as Model>::Node>, Time, Option<&mut <M as Model>::Invariants>) -> ControlFlow<Violation>;
 
 /// A simulated system. Implement this trait on the type that holds the model's settings in a scenario file. `Default`
 /// is not required: a file may omit only the fields that have a documented serde default.
 ///
 /// A model requires five members: [`Node`](Model::Node), [`Invariants`](Model::Invariants), [`NAME`](Model::NAME),
-/// [`SUMMARY`](Model::SUMMARY) and [`groups`](Model::groups). The others are optional hooks:
+/// [`SUMMARY`](Model::SUMMARY) and [`groups`](Model::groups). The others are optional:
 ///
 /// | group | purpose | start with |
 /// |---|---|---|
@@ -67,7 +56,6 @@ pub type Loop<M> =
 /// | hunts | the settings that a hunt may vary | [`knobs`](Model::knobs) |
 /// | clients | the operations and consistency levels that nodes support | [`offers`](Model::offers) |
 /// | checks and metrics | facts that only the nodes' state has | [`invariants`](Model::invariants), [`held`](Model::held) |
-/// | speed | an event loop compiled for this model | [`FAST`](Model::FAST) |
 pub trait Model:
     Clone + std::fmt::Debug + Serialize + DeserializeOwned + Describe + Send + Sync + 'static
 {
@@ -87,18 +75,6 @@ pub trait Model:
 
     /// Returns the cluster's node groups, each with its boot configuration.
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<<Self::Node as Node>::Config>>;
-
-    // Capabilities, which only Squall's own models have
-
-    #[doc(hidden)]
-    fn capabilities(&self) -> Capabilities<'_> {
-        Capabilities::default()
-    }
-
-    #[doc(hidden)]
-    fn probes(&self) -> Probes<'_, Self::Node> {
-        Probes::default()
-    }
 
     // Names and state
 
@@ -141,42 +117,18 @@ pub trait Model:
         Ok(())
     }
 
-    /// Validates the settings, with the error as a pair of strings. The default calls `check_settings`; implement only
-    /// one of the two.
-    ///
-    /// # Errors
-    /// Returns the invalid field (a path within the model's settings, or `cluster.nodes`) and the reason.
-    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
-        self.check_settings(cluster).map_err(|error| (error.path, error.message))
-    }
-
-    /// Validates the settings against the network configuration.
-    ///
-    /// # Errors
-    /// Returns the invalid field and the reason, like [`Model::validate`].
-    fn validate_network(&self, network: &NetworkConfig) -> Result<(), (String, String)> {
-        let _ = network;
-        Ok(())
-    }
-
     /// Checks that these settings allow a mixed-version cluster, in which other nodes have different settings
     /// (`cluster.versions`).
     ///
     /// # Errors
     /// Returns the field that all nodes must share, and the reason.
-    fn validate_versions(&self) -> Result<(), (String, String)> {
+    fn validate_versions(&self) -> Result<(), ConfigError> {
         Ok(())
     }
 
     /// Returns a warning about a setting that is valid but probably unintended: the field, such as `heartbeat`, and the
     /// reason.
     fn doubtful(&self) -> Option<(&'static str, String)> {
-        None
-    }
-
-    /// Returns how a timer delays the first service of a new cluster, if it does.
-    #[doc(hidden)]
-    fn start_up_wait(&self, _timer: &<Self::Node as Node>::Timer) -> Option<capabilities::StartUpWait> {
         None
     }
 
@@ -190,11 +142,6 @@ pub trait Model:
     fn size(&self) -> Option<u32> {
         None
     }
-
-    /// A setting that counts the model's main kind of node. Squall derives `cluster.nodes` from it and from the
-    /// capability `Sizing`. Default: none.
-    #[doc(hidden)]
-    const NODE_COUNT: Option<NodeCount> = None;
 
     /// Estimates the heap bytes that all nodes allocate at startup. Squall rejects a cluster whose estimate exceeds the
     /// run's memory limit. Return 0 if memory grows at most linearly with the cluster.
@@ -326,22 +273,9 @@ pub trait Model:
         None
     }
 
-    // Speed
-
-    /// An event loop for this model that is compiled in the model's crate, so the function must not be generic. Few
-    /// models need one: a release build compiles a loop for every model. With `None`, a debug build runs the model on a
-    /// shared, type-erased loop.
-    const FAST: Option<Loop<Self>> = None;
-
-    /// False if the engine takes so little of a run's time that the model needs no event loop of its own.
+    /// The hooks that only Squall's own models use.
     #[doc(hidden)]
-    const TYPED_LOOP: bool = true;
-
-    /// Returns the model's hot code. The default compiles in the crate that registers the model.
-    #[doc(hidden)]
-    fn runnable(&self) -> &dyn Runnable {
-        self
-    }
+    const HOOKS: Hooks<Self> = Hooks::NONE;
 }
 
 /// The time at which a node is inspected, with the node's clock for converting it to local time.

@@ -17,7 +17,6 @@ pub enum SpanKind {
 }
 
 /// Facts about a run's spans that the spans themselves lack. The lists are empty, or have an item for each span.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default)]
 pub struct TraceDetails {
     /// Share of the requests that are traced, unless all are.

@@ -5,7 +5,7 @@
 //! have a disk. The host drops the roles that other guests report, and `Context::exit` ends only the guest.
 
 use sim_core::observers::recording::StateSnapshot;
-use sim_core::{Context, Key, Node, Operation, Value};
+use sim_core::{ConfigError, Context, Key, Node, Operation, Value};
 
 use super::redelivery::Redelivery;
 
@@ -75,7 +75,7 @@ pub(crate) trait Hosted: 'static {
     const RETRIES_IN_PLACE: bool;
 
     /// Returns the name of an invalid field and the reason.
-    fn check_hosted(&self, layout: &Layout) -> Result<(), (String, String)>;
+    fn check_hosted(&self, layout: &Layout) -> Result<(), ConfigError>;
 
     /// Returns the number of partitions, if each has at most one consumer.
     fn partition_count(&self) -> Option<u32> {

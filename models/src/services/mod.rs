@@ -29,7 +29,9 @@ use sim_core::clients::ClientConfig;
 use sim_core::engine::nodes::any_node::{AnyMessage, AnyNode};
 use sim_core::env::fingerprint::content_hash;
 use sim_core::records::audit::{Contract, Fact};
-use sim_core::{NetworkConfig, NodeGroup, Peer, RoleClass, SimDuration, Terminology, Time, TraceSpan};
+use sim_core::{
+    ConfigError, NetworkConfig, NodeGroup, Peer, RoleClass, SimDuration, Terminology, Time, TraceSpan,
+};
 
 use crate::interface::capabilities::{
     AuditProbe, Capabilities, ClientRules, DeadlockProbe, LiveNodes, Parts as _, Probes, QueueProbe,
@@ -37,9 +39,10 @@ use crate::interface::capabilities::{
 };
 use crate::interface::deadlock::Deadlocks;
 use crate::interface::exchanges::{Exchanges, Turn, Wait};
+use crate::interface::hooks::{Hooks, built_in_hooks};
 use crate::interface::spans::{SpanKind, TraceDetails};
 use crate::interface::surviving_writes::SurvivingWrites;
-use crate::interface::{Cluster, Delays, Model, NodeState, StateView, Vocabulary, built_in_model};
+use crate::interface::{Cluster, Delays, Model, NodeState, StateView, Vocabulary};
 use messages::vocabulary;
 use node::ServiceNode;
 use plan::names::intern;
@@ -58,13 +61,15 @@ impl Model for Service {
     const SUMMARY: &'static str =
         "a graph of services with queues, policies and balancers; RED, USE and traces are measured";
     const WORDS: Option<Vocabulary> = Some(vocabulary::WORDS);
+    const HOOKS: Hooks<Self> = Hooks {
+        capabilities: Self::capabilities,
+        probes: Self::probes,
+        check_network: Self::check_network,
+        ..built_in_hooks!(Service)
+    };
 
-    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster)
-    }
-
-    fn validate_network(&self, network: &NetworkConfig) -> Result<(), (String, String)> {
-        self.check_zones(network)
     }
 
     fn doubtful(&self) -> Option<(&'static str, String)> {
@@ -103,18 +108,18 @@ impl Model for Service {
         plan.parts.iter().enumerate().map(group).collect()
     }
 
-    fn validate_versions(&self) -> Result<(), (String, String)> {
+    fn validate_versions(&self) -> Result<(), ConfigError> {
         if let Some((name, _)) = self.services.iter().find(|(_, spec)| spec.shares_resources()) {
             let reason =
                 "has a pool or a lock with `scope: Service`; only its `rollout` can deploy another version";
-            return Err((format!("services[\"{name}\"]"), reason.into()));
+            return Err(ConfigError::new(format!("services[\"{name}\"]"), reason));
         }
         match self.services.iter().find_map(|(name, spec)| Some((name, spec.kubelet_setting()?))) {
             Some((name, setting)) => {
                 let reason = format!(
                     "has a kubelet because of `{setting}`; only its `rollout` can deploy another version"
                 );
-                Err((format!("services[\"{name}\"]"), reason))
+                Err(ConfigError::new(format!("services[\"{name}\"]"), reason))
             }
             None => Ok(()),
         }
@@ -215,9 +220,9 @@ impl Model for Service {
         node.glance(out);
         node.show_facts(out);
     }
+}
 
-    built_in_model!();
-
+impl Service {
     fn capabilities(&self) -> Capabilities<'_> {
         Capabilities {
             clients: Some(self),
@@ -242,6 +247,10 @@ impl Model for Service {
             ..Probes::default()
         }
     }
+
+    fn check_network(&self, network: &NetworkConfig) -> Result<(), ConfigError> {
+        self.check_zones(network)
+    }
 }
 
 impl ClientRules for Service {
@@ -249,7 +258,7 @@ impl ClientRules for Service {
         self.users.nodes
     }
 
-    fn check_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
+    fn check_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), ConfigError> {
         settings::validation::clients::validate(self, cluster.nodes, clients)
     }
 }

@@ -12,7 +12,8 @@ use sim_core::{
 };
 
 use crate::interface::facts::ReplicaValue;
-use crate::interface::{Cluster, Contents, Delays, Model, NodeState, StateView, built_in_model};
+use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::{Cluster, Contents, Delays, Model, NodeState, StateView};
 use crate::kit::wal::Journal;
 use crate::kit::wal::codec::{Reader, Writer};
 
@@ -152,6 +153,7 @@ impl Model for Solo {
 
     const NAME: &'static str = "Solo";
     const SUMMARY: &'static str = "one server with a map, the other nodes point to it; no replication";
+    const HOOKS: Hooks<Self> = built_in_hooks!(Solo);
 
     fn offers(&self, call: &Call) -> bool {
         matches!(call, Call::Read | Call::Write(_) | Call::Cas { .. })
@@ -184,6 +186,4 @@ impl Model for Solo {
             }
         }
     }
-
-    built_in_model!();
 }

@@ -67,7 +67,7 @@ pub fn cluster(raft: Raft, nodes: u32, seed: u64, faults: Vec<FaultSpec>) -> Con
         clock: ClockConfig { drift_ppm: 200.0, ..ClockConfig::default() },
         places: Vec::new(),
     };
-    raft.validate(&cluster).expect("sound settings");
+    raft.check_settings(&cluster).expect("sound settings");
     let link = LinkConfig::with_latency(uniform(200, 4_000));
     let mut config = WorldConfig::new(seed, nodes, (), link, vec![clients(10, 10.0)]);
     config.schedule.heal_at = SimDuration::secs(8);
@@ -148,7 +148,10 @@ pub fn run(mut config: Config) -> Record {
     // The loop of type-erased nodes is compiled in the engine, so it is optimised in every profile.
     let groups = AnyConfig::groups::<RaftNode>(std::mem::take(&mut config.groups));
     let mut world: World<AnyNode> = World::create(config.with_groups(groups)).expect("a sound configuration");
-    let _ = world.run_erased(end, Some(&mut *raft.runnable().erased_invariants(&cluster)));
+    let _ = world.run_erased(
+        end,
+        Some(&mut *models::interface::runnable::Runnable::erased_invariants(raft, &cluster)),
+    );
     world.into_record()
 }
 

@@ -40,7 +40,7 @@ impl<M: Model> Stage<M> {
             clock: ClockConfig::default(),
             places: Vec::new(),
         };
-        model.validate(&cluster).expect("sound settings");
+        model.check_settings(&cluster).expect("sound settings");
         let mut stage = Stage {
             groups: model.groups(&cluster),
             nodes: (0..nodes)

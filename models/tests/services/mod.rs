@@ -92,7 +92,7 @@ impl Run {
         service: &Service,
     ) -> WorldConfig<<<Service as Model>::Node as sim_core::Node>::Config> {
         let cluster = cluster(service);
-        service.validate(&cluster).expect("a sound graph");
+        service.check_settings(&cluster).expect("a sound graph");
         let patient = RetryConfig {
             timeout: SimDuration::secs(100_000),
             attempts: 1,

@@ -222,7 +222,7 @@ fn nonsense_is_refused_with_its_field() {
         let service = graph(&format!(
             "(users: (calls: [(to: \"api\")]), services: {{ \"api\": ({QUICK}, {settings}) }})"
         ));
-        let found = service.validate(&cluster(&service)).map_err(|(path, _)| path);
+        let found = service.check_settings(&cluster(&service)).map_err(|error| error.path);
         assert_eq!(found, Err(format!("services[\"api\"].{field}")), "{settings}");
     }
 }

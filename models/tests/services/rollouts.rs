@@ -178,8 +178,8 @@ fn what_makes_no_sense_is_refused() {
         let service = graph(&format!(
             "(users: (calls: [(to: \"api\")]), services: {{ \"api\": (workers: 1, steps: [], {settings}) }})"
         ));
-        let error = service.validate(&crate::services::cluster(&service)).expect_err(settings);
-        assert!(format!("{}: {}", error.0, error.1).contains(expected), "{settings}: {error:?}");
+        let error = service.check_settings(&crate::services::cluster(&service)).expect_err(settings);
+        assert!(error.to_string().contains(expected), "{settings}: {error:?}");
     };
     check("rollout: (from: \"1s\", every: \"0s\")", "services[\"api\"].rollout.interval: at least 1ms");
     check("rollout: (from: \"1s\", version: (routes: {\"x\": []}))", "no route of this name");

@@ -7,6 +7,7 @@ use models::interface::capabilities::{
     Capabilities, ClientRules, FaultWarnings, LiveNodes, Probes, ReadinessProbe, TotalsProbe,
 };
 use models::interface::external::{External, Unfinished};
+use models::interface::hooks::Hooks;
 use models::interface::{Cluster, Delays, Knob, Model, NodeState, StateView};
 use programs::config::Program;
 use programs::consent;
@@ -55,7 +56,12 @@ impl Model for Servers {
     const NAME: &'static str = "Servers";
     const SUMMARY: &'static str =
         "real servers, such as etcd, Redis or PostgreSQL, on a simulated network and disk";
-    const TYPED_LOOP: bool = false;
+    const HOOKS: Hooks<Self> = Hooks {
+        has_typed_loop: false,
+        capabilities: Self::capabilities,
+        probes: Self::probes,
+        ..Hooks::NONE
+    };
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Arc<Session>>> {
         self.node_groups(cluster, SimDuration::FOREVER)
@@ -82,7 +88,7 @@ impl Model for Servers {
         if consent::is_only_reading() { Ok(()) } else { Plan::admitted(&full, cluster.nodes).map(drop) }
     }
 
-    fn validate_versions(&self) -> Result<(), (String, String)> {
+    fn validate_versions(&self) -> Result<(), ConfigError> {
         Err((
             "groups".into(),
             "sets the versions, with `upgrades` or several groups; remove `cluster.versions`".into(),
@@ -120,7 +126,9 @@ impl Model for Servers {
     fn offers(&self, call: &Call) -> bool {
         Function::of(call, self.workload).is_some_and(|function| self.has_request(function))
     }
+}
 
+impl Servers {
     fn capabilities(&self) -> Capabilities<'_> {
         Capabilities {
             clients: Some(self),
@@ -136,7 +144,7 @@ impl Model for Servers {
 }
 
 impl ClientRules for Servers {
-    fn check_clients(&self, _: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
+    fn check_clients(&self, _: &Cluster, clients: &[ClientConfig]) -> Result<(), ConfigError> {
         if !clients.is_empty() && !self.has_client() {
             return Err((
                 "clients".into(),

@@ -1,5 +1,6 @@
 //! Runs an unmodified program in virtual time. A [`Process`] takes input and the time, runs until every thread waits,
 //! and returns its output and its next deadline.
+//! This crate is internal, and has no stable API.
 //!
 //! On Linux on x86-64 or ARM64, the supervisor traces the program and runs one thread at a time, in an order drawn from a seed.
 //! Elsewhere the same interface runs on the wall clock; [`virtual_time`] says which applies. This is no sandbox.

@@ -31,14 +31,10 @@ pub const ORANGE: Color = Color(0xe69f00);
 pub const SKY: Color = Color(0x56b4e9);
 /// Bluish green from the Okabe-Ito palette.
 pub const GREEN: Color = Color(0x009e73);
-/// Yellow from the Okabe-Ito palette.
-pub const YELLOW: Color = Color(0xf0e442);
 /// Blue from the Okabe-Ito palette.
 pub const BLUE: Color = Color(0x0072b2);
 /// Vermillion from the Okabe-Ito palette.
 pub const VERMILLION: Color = Color(0xd55e00);
-/// Reddish purple from the Okabe-Ito palette.
-pub const PURPLE: Color = Color(0xcc79a7);
 /// A darker purple, for text and thin marks.
 pub const PLUM: Color = Color(0x8f3f6e);
 /// Color of violations. It is darker than vermillion, so that it stands out next to it.
@@ -96,16 +92,6 @@ impl RoleStyle {
             _ if role.is_empty() => style(Fill::Solid(Color(0xd9dee4)), 0.5, 1),
             _ => style(OTHER_ROLE_FILLS[index % OTHER_ROLE_FILLS.len()], 0.62, 3),
         }
-    }
-}
-
-/// Formats an epoch as a sentence suffix: ` in term 3`, ` with token 72`. Returns an empty string for epoch 0.
-#[must_use]
-pub fn in_epoch(word: &str, epoch: u64) -> String {
-    match (epoch, word) {
-        (0, _) => String::new(),
-        (_, "token") => format!(" with {word} {epoch}"),
-        _ => format!(" in {word} {epoch}"),
     }
 }
 

@@ -84,12 +84,6 @@ fn report(run: &Run<'_>, pictures: &[Picture]) -> Markup {
     }
 }
 
-/// Renders the HTML report of an exploration (one scenario, many seeds).
-#[must_use]
-pub fn exploration_page(input: &Distributions, pictures: &[&str]) -> String {
-    exploration_page_with(input, &Doubts::NONE, pictures, &[])
-}
-
 pub(crate) fn exploration_page_with(
     input: &Distributions,
     doubts: &Doubts,

@@ -25,14 +25,6 @@ impl Folder {
         Folder::lock(path, false).map_err(unwritten)
     }
 
-    /// Like `open`, but waits for the lock.
-    ///
-    /// # Errors
-    /// If the folder cannot be created or written.
-    pub fn open_when_free(path: &Path) -> Result<Folder, ScenarioError> {
-        Folder::lock(path, true).map_err(unwritten)
-    }
-
     /// Like `open`. With `waits`, waits for the lock.
     ///
     /// # Errors

@@ -77,12 +77,12 @@ pub(crate) fn validate(scenario: &Scenario) -> Result<(), InvalidSetting> {
                 &[],
             );
         }
-        if let Err((field, message)) = version.model.get().validate(&machines) {
-            return wrong(format!("model.{}.{field}", version.model.name()), message, &[]);
+        if let Err(ConfigError { path, message }) = version.model.get().check_settings(&machines) {
+            return wrong(format!("model.{}.{path}", version.model.name()), message, &[]);
         }
         for model in [&scenario.model, &version.model] {
-            if let Err((field, reason)) = model.get().validate_versions() {
-                return wrong("model".into(), format!("{}.{field} {reason}", model.name()), &[]);
+            if let Err(ConfigError { path, message }) = model.get().validate_versions() {
+                return wrong("model".into(), format!("{}.{path} {message}", model.name()), &[]);
             }
         }
     }

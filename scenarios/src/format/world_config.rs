@@ -34,7 +34,7 @@ pub(crate) fn validate(scenario: &Scenario) -> Result<(), InvalidSetting> {
     mixed_versions::validate(scenario)?;
     validate_clients(scenario).map_err(plain)?;
     let calls = model.validate_clients(&scenario.cluster.machines(), &scenario.clients);
-    calls.map_err(|(path, message)| plain(ConfigError { path, message }))?;
+    calls.map_err(plain)?;
     validate_triggers(scenario).map_err(plain)?;
     validate_first_faults(scenario).map_err(plain)?;
     validate_run(scenario).map_err(plain)?;
@@ -80,13 +80,13 @@ fn validate_prices(scenario: &Scenario) -> Result<(), ConfigError> {
 /// Checks the model's settings against the rest of the scenario.
 fn validate_model(scenario: &Scenario, model: &dyn AnyModel) -> Result<(), InvalidSetting> {
     let (machines, facts) = (scenario.cluster.machines(), model.constants());
-    let of_model = |(field, message): (String, String)| {
+    let of_model = |ConfigError { path: field, message }| {
         let dot = if field.is_empty() { "" } else { "." };
         let is_of_cluster = field.starts_with("cluster.");
         let path = if is_of_cluster { field } else { format!("model.{}{dot}{field}", facts.name) };
         InvalidSetting { error: ConfigError { path, message }, names: Vec::new() }
     };
-    model.validate(&machines).map_err(of_model)?;
+    model.check_settings(&machines).map_err(of_model)?;
     validate_memory(scenario, model.memory(&machines))
         .map_err(|error| InvalidSetting { error, names: Vec::new() })?;
     let network = scenario.network.config();

@@ -4,6 +4,7 @@ use std::any::TypeId;
 
 use models::interface::capabilities::Capabilities;
 use models::interface::external::External;
+use models::interface::hooks::{capabilities_of, probes_of};
 use models::interface::progress::Promise;
 use models::interface::runnable::Runnable;
 use models::interface::spans::SpanKind;
@@ -11,7 +12,9 @@ use models::interface::{Cluster, Delays, Knob, Model};
 use sim_core::clients::ClientConfig;
 use sim_core::records::audit::Contract;
 use sim_core::records::terminology::MethodNames;
-use sim_core::{Call, ConsistencyLevel, NetworkConfig, Node, SimDuration, Terminology, TraceSpan};
+use sim_core::{
+    Call, ConfigError, ConsistencyLevel, NetworkConfig, Node, SimDuration, Terminology, TraceSpan,
+};
 
 use crate::format::schema::{AnyModel, ModelConstants};
 
@@ -27,16 +30,16 @@ impl<M: Model> AnyModel for M {
             words: [M::WORDS, M::Node::WORDS],
         }
     }
-    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
-        Model::validate(self, cluster)
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
+        Model::check_settings(self, cluster)
     }
-    fn validate_network(&self, network: &NetworkConfig) -> Result<(), (String, String)> {
-        Model::validate_network(self, network)
+    fn validate_network(&self, network: &NetworkConfig) -> Result<(), ConfigError> {
+        (M::HOOKS.check_network)(self, network)
     }
-    fn validate_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
-        Model::capabilities(self).clients.map_or(Ok(()), |rules| rules.check_clients(cluster, clients))
+    fn validate_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), ConfigError> {
+        capabilities_of(self).clients.map_or(Ok(()), |rules| rules.check_clients(cluster, clients))
     }
-    fn validate_versions(&self) -> Result<(), (String, String)> {
+    fn validate_versions(&self) -> Result<(), ConfigError> {
         Model::validate_versions(self)
     }
     fn validate_level(&self, cluster: &Cluster, level: ConsistencyLevel) -> Result<(), String> {
@@ -52,7 +55,7 @@ impl<M: Model> AnyModel for M {
         Model::doubtful(self)
     }
     fn doubtful_fault(&self, cluster: &Cluster, fault: &sim_core::faults::Fault) -> Option<String> {
-        Model::capabilities(self).faults?.warning(cluster, fault)
+        capabilities_of(self).faults?.warning(cluster, fault)
     }
     fn has_planned_stops(&self) -> bool {
         Model::has_planned_stops(self)
@@ -70,13 +73,13 @@ impl<M: Model> AnyModel for M {
         Model::memory(self, cluster)
     }
     fn may_deadlock(&self) -> bool {
-        self.probes().deadlocks.is_some()
+        probes_of(self).deadlocks.is_some()
     }
     fn promise(&self) -> Option<Promise> {
-        Some(self.probes().progress?.promise())
+        Some(probes_of(self).progress?.promise())
     }
     fn capabilities(&self) -> Capabilities<'_> {
-        Model::capabilities(self)
+        capabilities_of(self)
     }
     fn planned(&self) -> Vec<(String, SimDuration, SimDuration)> {
         Model::planned(self)
@@ -85,17 +88,17 @@ impl<M: Model> AnyModel for M {
         Model::span_kinds(self, cluster, spans)
     }
     fn contract(&self) -> Option<Contract> {
-        Some(self.probes().audit?.contract())
+        Some(probes_of(self).audit?.contract())
     }
     fn terminology(&self) -> Terminology {
         M::terminology()
     }
     fn methods(&self) -> MethodNames {
-        Model::capabilities(self)
+        capabilities_of(self)
             .external
             .map_or_else(|| MethodNames::new(Model::methods(self)), External::method_names)
     }
     fn runnable(&self) -> &dyn Runnable {
-        Model::runnable(self)
+        (M::HOOKS.runnable)(self)
     }
 }

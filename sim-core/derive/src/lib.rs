@@ -1,5 +1,6 @@
 //! `#[derive(Describe)]`, which exposes a type's fields, variants and doc comments as constant data. The trait and its
 //! tests are in `sim_core::types::describe`.
+//! This crate is internal, and has no stable API.
 //!
 //! We do not use `schemars`: it generates code for every member, and cannot distinguish a RON variant from a field.
 

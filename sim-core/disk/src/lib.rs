@@ -1,4 +1,5 @@
 //! A model of what a file system keeps in a power loss. It does no I/O of its own.
+//! This crate is internal, and has no stable API.
 //!
 //! The owner holds the files as programs see them, which is Linux's page cache. It reports each change to a [`Disk`],
 //! which saves what it needs to take the change back until that is durable. The book's page on disks has the rules, and

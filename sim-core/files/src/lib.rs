@@ -1,5 +1,6 @@
 //! Tolerant parsing of input files: decodes bytes to text and text to tables, as saved by Windows tools, spreadsheets,
 //! editors and scripts. The crate does not interpret the contents.
+//! This crate is internal, and has no stable API.
 //!
 //! A format is inferred only when it is unambiguous. Otherwise the error gives the position, the offending text and the
 //! fix.

@@ -15,7 +15,6 @@ const HEAD: u64 = 1 << 16;
 ///
 /// # Errors
 /// Fails on an I/O error or a non-text format.
-#[doc(hidden)]
 pub fn stream<'a>(source: impl Read + 'a) -> Result<(Vec<u8>, Box<dyn Read + 'a>)> {
     let (mut head, mut rest) = split(source)?;
     if head.starts_with(&MAGIC) {

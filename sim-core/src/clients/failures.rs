@@ -10,7 +10,6 @@ impl FailureRules {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    #[doc(hidden)]
     pub fn validate_for_group(&self, group: &ClientConfig) -> Result<(), (&'static str, &'static str)> {
         if self.eject_on.is_some() {
             return Err((

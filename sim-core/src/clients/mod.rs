@@ -31,11 +31,11 @@ pub use crate::nodes::consistency_level::ConsistencyLevels;
 use crate::policy::Layer;
 use crate::policy::failures::FailureRules;
 use crate::policy::layer::validate_for_clients;
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 use crate::types::time::SimDuration;
 use load::Load;
 use retry::RetryConfig;
-#[doc(hidden)]
 pub use session::refine::Refiner;
 use workload::WorkloadConfig;
 
@@ -109,21 +109,21 @@ impl ClientConfig {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate_retry(&self) -> Result<(), (String, String)> {
+    pub fn validate_retry(&self) -> Result<(), ConfigError> {
         match (self.retry.is_absent(), self.policies.is_empty()) {
             (true, true) => {
                 let reason = "missing: clients need a timeout; add `retry: (timeout: \"1s\", attempts: 3)`, or `policies: [Timeout(\"1s\"), …]`";
-                Err(("retry".into(), reason.into()))
+                Err(ConfigError::new("retry", reason))
             }
             (false, false) => {
                 let reason = "`policies` replaces `retry`; set only one of them";
-                Err(("policies".into(), reason.into()))
+                Err(ConfigError::new("policies", reason))
             }
-            (false, true) => self.retry.validate().map_err(|reason| ("retry".into(), reason)),
+            (false, true) => self.retry.validate().map_err(|reason| ConfigError::new("retry", reason)),
             (true, false) => {
                 let one_at_a_time = matches!(self.load, Load::Closed { .. });
                 validate_for_clients(&self.policies, one_at_a_time)
-                    .map_err(|(index, reason)| (format!("policies[{index}]"), reason))
+                    .map_err(|(index, reason)| ConfigError::new(format!("policies[{index}]"), reason))
             }
         }
     }

@@ -9,8 +9,6 @@ pub(crate) mod slab;
 pub mod vec_growth;
 
 /// An `IndexMap` with a fast hasher, for keys that a run makes itself. The order of entries does not depend on it.
-#[doc(hidden)]
 pub type FxIndexMap<K, V> = indexmap::IndexMap<K, V, rustc_hash::FxBuildHasher>;
 /// An `IndexSet` with the hasher of [`FxIndexMap`].
-#[doc(hidden)]
 pub type FxIndexSet<T> = indexmap::IndexSet<T, rustc_hash::FxBuildHasher>;

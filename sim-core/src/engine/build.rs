@@ -44,7 +44,6 @@ impl<N: EngineNode> World<N> {
     /// # Errors
     /// Fails if [`WorldConfig::validate`] does, or if a fault names a role, mark or message kind that is missing from
     /// `Node::WORDS`.
-    #[doc(hidden)]
     pub fn create(config: WorldConfig<N::Config>) -> Result<World<N>, ConfigError> {
         let (config, configs) = config.split();
         let validated = Validated::new(&config, &|| N::manner(&configs[0]))?;

@@ -126,7 +126,6 @@ impl<C> WorldConfig<C> {
     }
 
     /// Returns this configuration with other node groups.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_groups<D>(self, groups: Vec<NodeGroup<D>>) -> WorldConfig<D> {
         let WorldConfig {

@@ -15,14 +15,12 @@ impl<N: EngineNode> World<N> {
     }
 
     /// Returns the record so far. It has the faults and the changes of processes, but no totals yet.
-    #[doc(hidden)]
     #[must_use]
     pub fn record_so_far(&self) -> &Record {
         &self.core.record
     }
 
     /// Runs to the scheduled end without an observer and returns the record. To use an observer, call [`World::run`].
-    #[doc(hidden)]
     #[must_use]
     pub fn run_to_record(mut self) -> Record {
         // Without an observer, only a resource limit can stop the run early, and the record reports that.
@@ -32,7 +30,6 @@ impl<N: EngineNode> World<N> {
 
     /// Ends the run and returns its record. A pending operation gets an unknown outcome if it may have taken effect,
     /// and fails otherwise.
-    #[doc(hidden)]
     #[must_use]
     pub fn into_record(mut self) -> Record {
         self.injector(&mut AnyObserver::none()).mark_unnoticed_faults();

@@ -159,7 +159,7 @@ impl Layout<'_> {
             if let Load::Script(steps) = &clients.load {
                 script::validate(steps, clients.count).map_err(fail(at("load")))?;
             }
-            clients.validate_retry().map_err(|(field, reason)| fail(at(&field))(reason))?;
+            clients.validate_retry().map_err(|error| fail(at(&error.path))(error.message))?;
             clients.consistency.validate().map_err(fail(at("consistency")))?;
             if let Routing::Node(node) | Routing::LocalFrom(node) | Routing::StickyFrom(node) =
                 clients.routing

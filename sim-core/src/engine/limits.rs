@@ -92,21 +92,18 @@ impl ProgressHandle {
     }
 
     /// Returns whether [`ProgressHandle::stop`] was called.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_stopped(&self) -> bool {
         self.stop.load(Ordering::Relaxed)
     }
 
     /// Stops the run at its next limit check, and reports low host memory as the reason.
-    #[doc(hidden)]
     pub fn stop_for_low_memory(&self) {
         self.low_memory.store(true, Ordering::Relaxed);
     }
 
     /// Returns whether [`ProgressHandle::stop_for_low_memory`] was called.
     #[must_use]
-    #[doc(hidden)]
     pub fn is_low_on_memory(&self) -> bool {
         self.low_memory.load(Ordering::Relaxed)
     }

@@ -183,7 +183,6 @@ impl<N: EngineNode> World<N> {
     }
 
     /// Returns the clients whose custom policies have a state, each with its values.
-    #[doc(hidden)]
     #[must_use]
     pub fn client_policies(&self) -> Vec<(Peer, Vec<(String, f64)>)> {
         self.core.clients.policy_states()

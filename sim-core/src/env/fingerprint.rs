@@ -48,12 +48,6 @@ impl Fingerprint {
     pub fn words(self) -> [u64; 2] {
         [self.high, self.low]
     }
-
-    /// Builds a fingerprint from the result of `words`.
-    #[must_use]
-    pub fn from_words([high, low]: [u64; 2]) -> Fingerprint {
-        Fingerprint { low, high }
-    }
 }
 
 impl fmt::Display for Fingerprint {

@@ -158,7 +158,6 @@ pub(crate) type MessageSelector<'a> = (&'a str, &'a str, &'a str, u64);
 
 impl Change {
     /// Returns the message that this intervention targets, if any.
-    #[doc(hidden)]
     #[must_use]
     pub fn message(&self) -> Option<MessageSelector<'_>> {
         match self {

@@ -78,7 +78,6 @@ macro_rules! fault_kinds {
     };
 }
 
-// A new fault goes last, because the released catalogue is the start of this list.
 fault_kinds! {
     Crash: Process, "the process stops, and boots again when the fault ends: LoseUnsynced, KeepAll, Torn writes, or Wipe the disk";
     Restart: Process, "a planned stop: the process hands over if its model can, stops, and boots again";

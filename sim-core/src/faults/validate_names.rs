@@ -36,7 +36,6 @@ impl Vocabulary {
     ///
     /// # Errors
     /// Returns the first name that the model does not define.
-    #[doc(hidden)]
     pub fn check_plan(&self, lines: &[FaultSpec]) -> Result<(), UndefinedName> {
         lines.iter().enumerate().try_for_each(|(i, line)| self.check_line(&format!("faults[{i}]"), line))
     }
@@ -80,7 +79,6 @@ impl Vocabulary {
 
     /// Splits a fault's target `group/role` into the group and the role. Returns `None` for a plain role.
     #[must_use]
-    #[doc(hidden)]
     pub fn split_role<'t>(&self, target: &'t str) -> Option<(&'t str, &'t str)> {
         target.rsplit_once('/').filter(|_| !self.roles.contains(&target))
     }

@@ -8,6 +8,7 @@ mod connections;
 pub mod consistency_level;
 pub(crate) mod context;
 mod effect;
+pub mod hooks;
 mod hosting;
 pub mod machine;
 pub mod node_enum;
@@ -22,17 +23,27 @@ use std::hash::Hash;
 
 use crate::env::disk::{SyncId, SyncResult};
 use crate::types::peer::Peer;
-use crate::types::time::{SimDuration, Time};
+use crate::types::time::SimDuration;
 use crate::types::vocabulary::Vocabulary;
 pub use connections::{Connections, Tcp};
 pub use context::{Context, ScheduledWork};
 pub use effect::{Effect, Status};
+use hooks::Hooks;
 pub use hosting::{Hosting, Sidecars};
 use payload::PayloadItem;
 pub use request::{Reply, Request, RequestId, Token};
 pub use users::{Transit, UserLocation, UserNodes};
 
 /// The protocol logic of one node. To combine several node types in a cluster, see [`crate::node_kinds`].
+///
+/// A node requires three types, [`boot`](Node::boot), [`on_message`](Node::on_message) and [`on_timer`](Node::on_timer).
+/// The other members are optional:
+///
+/// | purpose | start with |
+/// |---|---|
+/// | serve clients, and keep data | [`on_request`](Node::on_request), [`on_synced`](Node::on_synced) |
+/// | name roles and messages, for faults and diagrams | [`WORDS`](Node::WORDS), [`message_kind`](Node::message_kind) |
+/// | notice that a peer's process has ended, or hand over before a stop | [`CONNECTIONS`](Node::CONNECTIONS), [`on_stop`](Node::on_stop) |
 ///
 /// # Determinism
 ///
@@ -115,7 +126,7 @@ pub trait Node: Sized {
 
     /// True if messages travel over connections, like calls between services. Duplicates made by the network are then
     /// dropped before delivery. Client requests and replies always use connections.
-    const CONNECTED: bool = Self::TRANSPORT.drops_duplicates;
+    const CONNECTED: bool = Self::HOOKS.transport.drops_duplicates;
 
     /// True if a session keeps one [`Token`] for all keys, because the token orders all of its operations. By default,
     /// a session keeps a token for each key.
@@ -128,125 +139,9 @@ pub trait Node: Sized {
         0
     }
 
-    /// Returns the number of nodes at the end of the cluster that stand for managed services. No fault targets them, no
-    /// partition cuts them off, and no client contacts them.
-    #[doc(hidden)]
-    fn managed_nodes(config: &Self::Config) -> u32 {
-        let _ = config;
-        0
-    }
-
-    /// Returns the number of nodes at the end of the cluster that no fault crashes or restarts.
-    #[doc(hidden)]
-    fn lasting_nodes(config: &Self::Config) -> u32 {
-        let _ = config;
-        0
-    }
-
-    /// Returns the nodes that run on the clients' machines.
-    #[doc(hidden)]
-    fn user_nodes(config: &Self::Config) -> UserNodes {
-        let _ = config;
-        UserNodes::default()
-    }
-
-    /// Tells a model with [`Node::user_nodes`] the zone that each client states. Called before the run, if any does.
-    #[doc(hidden)]
-    fn locate_clients(config: &Self::Config, zones: &[Option<&str>]) {
-        let _ = (config, zones);
-    }
-
-    /// Returns the way of a message. The engine asks only if [`Connections::keeps_order`] is set, or if a client of a
-    /// user node states a zone. `config` is that of any node.
-    #[doc(hidden)]
-    fn transit(config: &Self::Config, link: (Peer, Peer), message: &Self::Message) -> Transit {
-        let _ = (config, link, message);
-        Transit::default()
-    }
-
-    /// Returns the connection that retransmits a message. The engine asks only while packets are lost. Later messages
-    /// wait behind a lost one only if [`Connections::keeps_order`] is set.
-    #[doc(hidden)]
-    fn tcp(config: &Self::Config, link: (Peer, Peer), message: &Self::Message) -> Option<Tcp> {
-        let _ = (config, link, message);
-        None
-    }
-
-    /// Returns false if this node has aborted the connection of a message that it sent, which ends the retransmissions.
-    #[doc(hidden)]
-    fn keeps_connection(&self, message: &Self::Message) -> bool {
-        let _ = message;
-        true
-    }
-
-    /// Called when TCP gives up the connection of a message that this node sent. Returns a timer, which fires at once.
-    #[doc(hidden)]
-    fn on_connection_lost(&mut self, to: Peer, message: &Self::Message) -> Option<Self::Timer> {
-        let _ = (to, message);
-        None
-    }
-
     /// True if nodes keep connections to each other. When a process is killed, halts or has stopped, every other node
     /// that is up gets [`Node::on_disconnect`]. A pause and a power loss close no connection.
-    const CONNECTIONS: bool = Self::TRANSPORT.reports_resets;
-
-    /// The connections between the nodes. Squall's own models declare this value, in place of the two constants.
-    #[doc(hidden)]
-    const TRANSPORT: Connections = Connections::NONE;
-
-    /// Estimates the bytes of the node's queues, for the memory limit. It must not depend on the allocator.
-    #[doc(hidden)]
-    fn heap_bytes(&self) -> usize {
-        0
-    }
-
-    /// Returns the connections of a run. Only a node that embeds the protocols which its configuration selects
-    /// overrides it.
-    #[doc(hidden)]
-    fn connections(config: &Self::Config) -> Connections {
-        let _ = config;
-        Connections {
-            drops_duplicates: Self::CONNECTED,
-            reports_resets: Self::CONNECTIONS,
-            ..Connections::NONE
-        }
-    }
-
-    /// Returns true if the nodes need [`Node::on_silence`].
-    #[doc(hidden)]
-    fn watches_machines(config: &Self::Config) -> bool {
-        let _ = config;
-        false
-    }
-
-    /// Replaces the heartbeats to a cluster manager that is outside all nodes. Called when a fault begins or ends, with
-    /// this node and its clock. `silent` machines have no power, are paused or are cut off; `stopped` nodes handle no
-    /// events. Both lists are sorted. Returns a timer to set. The call is not an event.
-    #[doc(hidden)]
-    fn on_silence(
-        &mut self,
-        me: Peer,
-        now: Time,
-        silent: &[Peer],
-        stopped: &[Peer],
-    ) -> Option<(Self::Timer, SimDuration)> {
-        let _ = (me, now, silent, stopped);
-        None
-    }
-
-    /// Whether a node's message to itself takes a link's latency. No fault affects it.
-    #[doc(hidden)]
-    const DELAYS_LOOPBACK: bool = false;
-
-    /// Whether the node has a machine of its own, and so applies the faults of its files and processes.
-    #[doc(hidden)]
-    const HAS_MACHINE: bool = false;
-
-    /// Called when [`Context::delegated_faults`] has changed. Returns a timer, which fires at once.
-    #[doc(hidden)]
-    fn on_delegated_fault(&mut self) -> Option<Self::Timer> {
-        None
-    }
+    const CONNECTIONS: bool = Self::HOOKS.transport.reports_resets;
 
     /// Handles the reset of the connection to `peer`, whose process has ended. The reset crosses the link like a
     /// message, after those that `peer` has sent, so a partition blocks it. `peer` may have restarted since. Requires
@@ -306,4 +201,8 @@ pub trait Node: Sized {
     fn carries(message: &Self::Message, emit: &mut dyn FnMut(PayloadItem<'_>)) {
         let _ = (message, emit);
     }
+
+    /// The hooks that only Squall's own nodes use.
+    #[doc(hidden)]
+    const HOOKS: Hooks<Self> = Hooks::NONE;
 }

@@ -129,9 +129,10 @@ macro_rules! node_kinds {
                 match self { $(Self::$kind(node) => node.resets(send)),+ }
             }
 
-            fn heap_bytes(&self) -> usize {
-                match self { $(Self::$kind(node) => $crate::Node::heap_bytes(node)),+ }
-            }
+            const HOOKS: $crate::nodes::hooks::Hooks<Self> = $crate::nodes::hooks::Hooks {
+                heap_bytes: |node| match node { $(Self::$kind(node) => (<$node as $crate::Node>::HOOKS.heap_bytes)(node)),+ },
+                ..$crate::nodes::hooks::Hooks::NONE
+            };
 
             fn progress(&self) -> u64 {
                 match self { $(Self::$kind(node) => $crate::Node::progress(node)),+ }

@@ -65,7 +65,7 @@ pub enum Command {
     Crash(crate::faults::Crash),
     /// Ends a [`Command::Crash`].
     Boot,
-    /// Calls `Node::on_delegated_fault`.
+    /// Calls `Hooks::on_delegated_fault`.
     Wake,
 }
 

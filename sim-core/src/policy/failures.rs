@@ -81,7 +81,6 @@ impl FailureKind {
         ["request refused", "request reset", "request timeout", "request overloaded", "request error"];
 
     /// Returns the usual kind of an outcome. `None` for a success, a cancellation or a fatal error.
-    #[doc(hidden)]
     #[must_use]
     pub fn of(outcome: Outcome) -> Option<FailureKind> {
         match outcome {
@@ -142,14 +141,12 @@ impl FailureRules {
     }
 
     /// Returns whether breakers count an attempt as failed, or `None` if `break_on` is not set.
-    #[doc(hidden)]
     #[must_use]
     pub fn breaks(&self, kind: Option<FailureKind>) -> Option<bool> {
         Some(lists(self.break_on.as_ref()?, kind))
     }
 
     /// Returns whether an attempt counts towards ejection, or `None` if `eject_on` is not set.
-    #[doc(hidden)]
     #[must_use]
     pub fn ejects(&self, kind: Option<FailureKind>) -> Option<bool> {
         Some(lists(self.eject_on.as_ref()?, kind))
@@ -160,7 +157,6 @@ impl FailureRules {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    #[doc(hidden)]
     pub fn validate_for_calls(
         &self,
         layers: &[Layer],

@@ -72,7 +72,6 @@ pub enum Layer {
 
 impl Layer {
     /// Returns the user's own policy, if this is one.
-    #[doc(hidden)]
     #[must_use]
     pub fn custom_policy(&self) -> Option<(Decision, &CustomPolicy)> {
         if let Layer::RetryBy(policy) = self { Some((Decision::Retry, policy)) } else { None }

@@ -2,7 +2,6 @@
 
 /// Outcome of a call, or of one attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub enum Outcome {
     /// The callee completed the call.
     Ok,

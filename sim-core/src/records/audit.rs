@@ -13,7 +13,6 @@ pub struct Subject(pub(super) u64);
 
 /// One event in the handling of a request, or one finding in the final state of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Fact {
     /// The kind of event, which determines the meaning of `subject` and `detail`.
     pub kind: FactKind,
@@ -40,7 +39,6 @@ macro_rules! fact_kinds {
     ($($(#[$doc:meta])* $kind:ident),+ $(,)?) => {
         /// The kinds of fact. A version is the request that wrote it; [`Fact::NONE`] is the initial state.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-        #[non_exhaustive]
         pub enum FactKind { $($(#[$doc])* $kind),+ }
 
         /// All kinds, by their stored numbers.

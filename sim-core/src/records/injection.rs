@@ -17,6 +17,7 @@ pub struct Injection {
     pub at: Time,
     /// Time at which the fault ended. `None` if it lasted until the end of the run or has no duration.
     pub until: Option<Time>,
+    /// The kind of fault. Its `name` is that of a scenario, such as `Crash`.
     pub fault: FaultKind,
     /// The affected nodes and clients.
     pub targets: Vec<Peer>,
@@ -27,6 +28,7 @@ pub struct Injection {
     /// Index of the entry in the fault plan (the configured list of faults) that caused this injection.
     pub line: usize,
     /// `None` for an intervention without parameters, and in a record of an earlier release.
+    #[doc(hidden)]
     pub parameters: Option<FaultParameters>,
 }
 

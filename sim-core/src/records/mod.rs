@@ -59,10 +59,12 @@ pub struct Record {
     /// All client operations.
     pub history: History,
     /// The `invoked_index` of each operation that ended with an unknown outcome, and the time at which its client gave up.
+    #[doc(hidden)]
     pub given_up: Vec<(u64, Time)>,
     /// Number of occurrences of each mark (a named event that a node or a policy reports).
     pub marks: IndexMap<String, u64>,
     /// The first and last occurrence of each mark that a node reported.
+    #[doc(hidden)]
     pub mark_spans: Vec<MarkSpan>,
     /// All changes of a node's role or epoch, in order.
     pub statuses: Vec<StatusChange>,
@@ -71,36 +73,48 @@ pub struct Record {
     /// All injected faults, in order.
     pub faults: Vec<Injection>,
     /// For each network partition, the groups into which it split the nodes.
+    #[doc(hidden)]
     pub parted: Vec<PartitionGroups>,
     /// Message counts by delivery outcome.
     pub network: NetworkCounts,
     /// The metric samples that nodes recorded, by metric name.
     pub measures: IndexMap<String, Vec<Measure>>,
     /// The intervals in which all replicas of an object agreed. Empty unless the run sampled its replicas.
+    #[doc(hidden)]
     pub agreed: Vec<ConvergedInterval>,
     /// Spans of request traces, in the order in which they ended.
+    #[doc(hidden)]
     pub spans: Vec<TraceSpan>,
     /// The violation that stopped the run early, if any.
     pub violation: Option<Violation>,
     /// The cause of `violation`, unless that is a property of the model.
+    #[doc(hidden)]
     pub abort: Option<Abort>,
     /// The first deadlock among the nodes, if any.
+    #[doc(hidden)]
     pub deadlock: Option<DeadlockReport>,
     /// A process that is not ready at the end of the run, if any. A stored run has only the resulting verdict.
+    #[doc(hidden)]
     pub unready: Option<Unready>,
     /// Samples of the protocol's progress. Empty unless a check needed them. A stored run has only the resulting verdicts.
+    #[doc(hidden)]
     pub progress: Vec<ProgressSample>,
     /// The actions of async code that the simulation does not cover. A stored run has only the resulting caveats.
+    #[doc(hidden)]
     pub escapes: Vec<Escape>,
     /// The number of delays of async tasks that nodes have reported. A stored run has only the resulting caveat.
+    #[doc(hidden)]
     pub task_delays: u64,
-    /// See [`Node::lasting_nodes`](crate::Node::lasting_nodes). A stored run lacks it.
+    /// See `Hooks::lasting_nodes`. A stored run lacks it.
+    #[doc(hidden)]
     pub lasting_nodes: u32,
     /// The cost of the run in the currency of the scenario's prices. `None` if the scenario has no prices.
     pub cost: Option<f64>,
     /// The facts that the nodes recorded, in order. Empty unless a check needed them.
+    #[doc(hidden)]
     pub audit_trail: Vec<RecordedFact>,
     /// The names of the methods that clients invoke by number.
+    #[doc(hidden)]
     pub methods: MethodNames,
     /// The roles whose declared class is not that of their name.
     pub(crate) role_classes: Vec<(String, RoleClass)>,
@@ -108,7 +122,7 @@ pub struct Record {
     pub(crate) epoch_name: Option<EpochName>,
     /// The first node of each group, with the length of the group's name. `None` unless the engine wrote the record.
     pub(crate) group_starts: Option<Vec<(Peer, usize)>>,
-    /// See [`Node::managed_nodes`](crate::Node::managed_nodes).
+    /// See `Hooks::managed_nodes`.
     pub(crate) managed_nodes: u32,
     /// The lists for which the history has stand-ins, in the order of their replies.
     pub(crate) shared_lists: Vec<SharedList>,

@@ -172,7 +172,6 @@ impl<'de> Deserialize<'de> for Record {
     }
 }
 
-#[doc(hidden)]
 impl From<&LivingInjection> for Injection {
     fn from(injection: &LivingInjection) -> Injection {
         let LivingInjection { at, until, ref fault, ref targets, line, .. } = *injection;
@@ -181,7 +180,6 @@ impl From<&LivingInjection> for Injection {
     }
 }
 
-#[doc(hidden)]
 impl From<&Injection> for LivingInjection {
     fn from(stored: &Injection) -> LivingInjection {
         let Injection { at, until, ref fault, ref targets, ref detail, line } = *stored;

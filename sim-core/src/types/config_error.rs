@@ -9,6 +9,20 @@ pub struct ConfigError {
     pub message: String,
 }
 
+impl ConfigError {
+    /// Creates the error of the field at `path`.
+    #[must_use]
+    pub fn new(path: impl Into<String>, message: impl Into<String>) -> ConfigError {
+        ConfigError { path: path.into(), message: message.into() }
+    }
+
+    /// Returns the error with its path below `parent`.
+    #[must_use]
+    pub fn within(self, parent: &str) -> ConfigError {
+        ConfigError { path: format!("{parent}.{}", self.path), ..self }
+    }
+}
+
 impl std::fmt::Display for ConfigError {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{}: {}", self.path, self.message)

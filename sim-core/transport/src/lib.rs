@@ -1,8 +1,8 @@
 //! TCP and UDP over a network that delays, drops, duplicates and reorders packets.
+//! This crate is internal, and has no stable API.
 //!
 //! A [`Stack`] is the network stack of one host. It does no I/O and reads no clock: its owner hands it packets and the
-//! time, and sends the packets that it returns. Timers and errors follow Linux. The crate serves Squall's own nodes and
-//! has no API.
+//! time, and sends the packets that it returns. Timers and errors follow Linux.
 #![doc(hidden)]
 
 mod connection;

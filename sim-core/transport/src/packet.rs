@@ -102,7 +102,6 @@ impl Packet {
     }
 
     /// Returns a reset from this packet's sender, if it brings data on a connection.
-    #[doc(hidden)]
     #[must_use]
     pub fn as_reset(&self) -> Option<Packet> {
         let Body::Tcp(connection, _) = self.body else { return None };
@@ -111,7 +110,6 @@ impl Packet {
     }
 
     /// Returns the bytes of the application.
-    #[doc(hidden)]
     #[must_use]
     pub fn payload(&self) -> &[u8] {
         match &self.body {

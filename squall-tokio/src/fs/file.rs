@@ -218,7 +218,7 @@ impl File {
 
     async fn sync(&self, is_data_only: bool) -> io::Result<()> {
         let Open { process, inode, name, handle, .. } = &*self.open;
-        // Released programs rely on this, although tokio does not promise it.
+        // Many programs rely on this, although tokio does not promise it.
         if !process.run.settings.strict {
             flush(process, |write| write.file.id == inode.id && !matches!(write.due, Due::AtFlush));
         }

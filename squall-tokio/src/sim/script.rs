@@ -10,6 +10,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use models::interface::capabilities::Capabilities;
+use models::interface::hooks::Hooks;
 use models::interface::{Cluster, Knob, Model};
 use serde::{Deserialize, Serialize};
 use sim_core::types::describe::Shape;
@@ -207,16 +208,13 @@ impl Model for TestHosts {
 
     const NAME: &'static str = <TestHosts as Service>::NAME;
     const SUMMARY: &'static str = "the hosts and clients of a test";
-    const TYPED_LOOP: bool = false;
+    const HOOKS: Hooks<Self> =
+        Hooks { has_typed_loop: false, capabilities: Self::capabilities, ..Hooks::NONE };
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Setup<TestHosts>>> {
         let Script { names, clients, .. } = self.script();
         let setup = Setup::new(self.clone(), names.clone(), *clients as u32);
         names.iter().map(|name| cluster.group(name, 1, setup.clone())).collect()
-    }
-
-    fn capabilities(&self) -> Capabilities<'_> {
-        Capabilities { runtime: Some(&self.script().runtime), ..Capabilities::default() }
     }
 
     fn check_settings(&self, cluster: &Cluster) -> std::result::Result<(), ConfigError> {
@@ -238,5 +236,11 @@ impl Model for TestHosts {
 
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
         vec![Knob::nodes([])]
+    }
+}
+
+impl TestHosts {
+    fn capabilities(&self) -> Capabilities<'_> {
+        Capabilities { runtime: Some(&self.script().runtime), ..Capabilities::default() }
     }
 }

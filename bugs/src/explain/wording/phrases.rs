@@ -5,12 +5,12 @@ use std::fmt::{self, Display};
 
 use checks::consistency::workloads::effects::call_value;
 use checks::findings;
+use scenarios::format::escape::visible;
 use sim_core::env::network::DropReason;
 use sim_core::observers::recording::Field;
 use sim_core::records::ProcessEvent;
 use sim_core::types::number::{duration, whole};
 use sim_core::{Call, SimDuration, Time, Value};
-use scenarios::format::escape::visible;
 
 use crate::explain::case::Case;
 use crate::explain::index::{Event, Index, Line, Parties, ends, grouped, peers};

@@ -159,14 +159,3 @@ fn recovery(entries: &[Entry], firsts: &[Time], in_flight: InFlight, at: Time) -
         idle.0 <= whole.0 / 2 || sampled.any(|entry| !entry.is_ok() && !in_flight.contains(entry));
     Some(if is_noticed { whole } else { SimDuration(whole.0 - idle.0) })
 }
-
-/// Returns the time from the end of the last fault until recovery is sustained: at least 90% of operations succeed in
-/// every later 250 ms window, apart from background errors. Returns `None` if that never happens or there were no operations.
-#[must_use]
-pub fn sustained_recovery(record: &Record, phases: &Phases) -> Option<SimDuration> {
-    match sustained::after(record, last_heal(record, phases), InFlight::of(record)) {
-        Recovery::After { took, .. } => Some(took),
-        Recovery::Unclear { latest, .. } => latest,
-        Recovery::Never | Recovery::Unseen => None,
-    }
-}

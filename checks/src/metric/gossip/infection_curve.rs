@@ -33,7 +33,6 @@ pub struct Curve {
 impl Curve {
     /// Returns the curve of a run, or `None` if the run has no rumors, updates or detected crashes.
     #[must_use]
-    #[doc(hidden)]
     pub fn from_record(record: &Record) -> Option<Curve> {
         let nodes = record.node_count as usize;
         let (news, mut ages, all) = if record.measures.contains_key(super::HEARD) {

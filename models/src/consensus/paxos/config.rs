@@ -1,7 +1,7 @@
 //! Settings of Multi-Paxos, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
-use sim_core::{Describe, Distribution, SimDuration};
+use sim_core::{ConfigError, Describe, Distribution, SimDuration};
 
 /// Multi-Paxos: servers agree on a sequence of commands for a replicated key-value store. Each server is proposer,
 /// acceptor and learner. § refers to Lamport, "Paxos Made Simple" (2001).
@@ -85,8 +85,8 @@ impl Paxos {
     ///
     /// # Errors
     /// Returns the name of the invalid field and the reason.
-    pub fn check(&self) -> Result<(), (String, String)> {
-        let fail = |field: &str, reason: String| Err((field.to_string(), reason));
+    pub fn check(&self) -> Result<(), ConfigError> {
+        let fail = |field: &str, reason: String| Err(ConfigError::new(field, reason));
         for (field, length) in [("election_timeout", &self.election_timeout), ("backoff", &self.backoff)] {
             if let Err(reason) = length.validate() {
                 return fail(field, reason);

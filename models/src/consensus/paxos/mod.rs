@@ -27,11 +27,12 @@ mod view;
 
 use std::sync::Arc;
 
-use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology};
+use sim_core::{Call, ConfigError, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology};
 
 use crate::consensus::knobs::{majorities, random_timeout};
 use crate::interface::capabilities::{Probes, StartUpWait};
-use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary, built_in_model};
+use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary};
 pub use config::{Bug, Paxos, Proposers, Reads};
 pub use invariants::Invariants;
 pub use message::{Message, Timer};
@@ -58,8 +59,10 @@ impl Model for Paxos {
         ],
         messages: <Server as Node>::MESSAGE_KINDS,
     });
+    const HOOKS: Hooks<Self> =
+        Hooks { probes: Self::probes, start_up_wait: Self::start_up_wait, ..built_in_hooks!(Paxos) };
 
-    fn validate(&self, _: &Cluster) -> Result<(), (String, String)> {
+    fn check_settings(&self, _: &Cluster) -> Result<(), ConfigError> {
         self.check()
     }
 
@@ -119,14 +122,14 @@ impl Model for Paxos {
             NodeState::Down(_, disk) => out.stored(view::on_disk(disk)),
         }
     }
+}
+
+impl Paxos {
+    fn probes(&self) -> Probes<'_, Server> {
+        Probes { progress: Some(self), ..Probes::default() }
+    }
 
     fn start_up_wait(&self, timer: &Timer) -> Option<StartUpWait> {
         matches!(timer, Timer::Stand).then_some(StartUpWait::Election)
-    }
-
-    built_in_model!();
-
-    fn probes(&self) -> Probes<'_, Server> {
-        Probes { progress: Some(self), ..Probes::default() }
     }
 }

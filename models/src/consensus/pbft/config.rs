@@ -1,7 +1,7 @@
 //! Settings of PBFT, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
-use sim_core::{Describe, SimDuration};
+use sim_core::{ConfigError, Describe, SimDuration};
 
 /// A replicated key-value store that tolerates Byzantine replicas. The first nodes are the replicas. Each
 /// further node is a client library, which compares the replicas' replies. § refers to Castro and Liskov, "Practical
@@ -109,8 +109,8 @@ impl Pbft {
     ///
     /// # Errors
     /// Returns the name of the invalid field and the reason.
-    pub fn check(&self, nodes: u32) -> Result<(), (String, String)> {
-        let fail = |field: &str, reason: String| Err((field.to_string(), reason));
+    pub fn check(&self, nodes: u32) -> Result<(), ConfigError> {
+        let fail = |field: &str, reason: String| Err(ConfigError::new(field, reason));
         if !(1..=FAULTY_MAX).contains(&self.f) {
             return fail("f", format!("1 to {FAULTY_MAX}, found {}", self.f));
         }

@@ -32,13 +32,12 @@ mod view_change;
 
 use std::sync::Arc;
 
-use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology};
+use sim_core::{Call, ConfigError, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology};
 
 use crate::interface::capabilities::{Capabilities, Probes, Sizing};
+use crate::interface::hooks::{Hooks, built_in_hooks};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
-use crate::interface::{
-    Cluster, Contents, Knob, Model, NodeCount, NodeState, StateView, Vocabulary, built_in_model,
-};
+use crate::interface::{Cluster, Contents, Knob, Model, NodeCount, NodeState, StateView, Vocabulary};
 pub use client::ClientLibrary;
 pub use config::{ByzantineBehavior, Liar, Pbft};
 pub use invariants::Invariants;
@@ -72,20 +71,24 @@ impl Model for Pbft {
         marks: &["disk failed", "log refused", "state copied", "view begun", "view change started"],
         messages: <Member as Node>::MESSAGE_KINDS,
     });
+    const HOOKS: Hooks<Self> = Hooks {
+        node_count: Some(NodeCount::new(
+            "libraries",
+            "Number of client libraries, in place of `cluster.nodes`. Default: 1.",
+            1,
+        )),
+        capabilities: Self::capabilities,
+        probes: Self::probes,
+        ..built_in_hooks!(Pbft)
+    };
 
-    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)
     }
 
     fn offers(&self, call: &Call) -> bool {
         crate::kit::KvStore::offers(call)
     }
-
-    const NODE_COUNT: Option<NodeCount> = Some(NodeCount::new(
-        "libraries",
-        "Number of client libraries, in place of `cluster.nodes`. Default: 1.",
-        1,
-    ));
 
     /// `consensus/knobs.rs` says which settings are left out, and why.
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
@@ -148,15 +151,15 @@ impl Model for Pbft {
             NodeState::Down(_, disk) => out.stored(view::on_disk(disk)),
         }
     }
+}
 
-    built_in_model!();
+impl Pbft {
+    fn capabilities(&self) -> Capabilities<'_> {
+        Capabilities { sizing: Some(self), safe_defaults: &["quorum", "replies"], ..Capabilities::default() }
+    }
 
     fn probes(&self) -> Probes<'_, Member> {
         Probes { progress: Some(self), ..Probes::default() }
-    }
-
-    fn capabilities(&self) -> Capabilities<'_> {
-        Capabilities { sizing: Some(self), safe_defaults: &["quorum", "replies"], ..Capabilities::default() }
     }
 }
 

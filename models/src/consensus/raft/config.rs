@@ -4,7 +4,7 @@
 //! stickiness are on.
 
 use serde::{Deserialize, Serialize};
-use sim_core::{Describe, Distribution, SimDuration};
+use sim_core::{ConfigError, Describe, Distribution, SimDuration};
 
 use super::membership::admin::{Action, Admin, MembershipChange};
 
@@ -235,8 +235,8 @@ impl Raft {
     ///
     /// # Errors
     /// Returns the invalid field and the reason.
-    pub fn check(&self, nodes: u32) -> Result<(), (String, String)> {
-        let fail = |field: &str, reason: String| Err((field.to_string(), reason));
+    pub fn check(&self, nodes: u32) -> Result<(), ConfigError> {
+        let fail = |field: &str, reason: String| Err(ConfigError::new(field, reason));
         if let Err(reason) = self.election_timeout.validate() {
             return fail("election_timeout", reason);
         }
@@ -264,18 +264,21 @@ impl Raft {
         self.check_leaders(nodes, voters)?;
         self.check_logs(nodes)?;
         for (i, command) in self.admin.iter().enumerate() {
-            command.action.check(nodes).map_err(|reason| (format!("admin[{i}].do"), reason))?;
+            command
+                .action
+                .check(nodes)
+                .map_err(|reason| ConfigError::new(format!("admin[{i}].do"), reason))?;
             if let Action::Transfer(Some(node)) = command.action
                 && !self.is_eligible(node as usize)
             {
-                return Err((
+                return Err(ConfigError::new(
                     format!("admin[{i}].do"),
                     format!("node {node} is not eligible: it may not lead"),
                 ));
             }
             if let Some(node) = command.by.filter(|node| *node >= nodes) {
                 let reason = format!("there is no node {node}; there are 0 to {}", nodes - 1);
-                return Err((format!("admin[{i}].by"), reason));
+                return Err(ConfigError::new(format!("admin[{i}].by"), reason));
             }
         }
         Ok(())
@@ -297,8 +300,8 @@ impl Raft {
         self.eligible.as_ref().is_none_or(|eligible| eligible.iter().any(|index| *index as usize == node))
     }
 
-    fn check_leaders(&self, nodes: u32, voters: u32) -> Result<(), (String, String)> {
-        let fail = |field: &str, reason: String| Err((field.to_string(), reason));
+    fn check_leaders(&self, nodes: u32, voters: u32) -> Result<(), ConfigError> {
+        let fail = |field: &str, reason: String| Err(ConfigError::new(field, reason));
         if let Some(node) = self.eligible.iter().flatten().find(|node| **node >= nodes) {
             return fail("eligible", format!("there is no node {node}; there are 0 to {}", nodes - 1));
         }
@@ -319,9 +322,9 @@ impl Raft {
         }
     }
 
-    fn check_quorums(&self, voters: u32) -> Result<(), (String, String)> {
+    fn check_quorums(&self, voters: u32) -> Result<(), ConfigError> {
         let Some(Quorums { election, commit }) = self.quorums else { return Ok(()) };
-        let fail = |reason: String| Err(("quorums".to_string(), reason));
+        let fail = |reason: String| Err(ConfigError::new("quorums", reason));
         if election == 0 || commit == 0 || election > voters || commit > voters {
             return fail(format!("both sizes must be 1 to {voters}, the number of voters"));
         }
@@ -344,9 +347,9 @@ impl Raft {
         Ok(())
     }
 
-    fn check_reads(&self) -> Result<(), (String, String)> {
+    fn check_reads(&self) -> Result<(), ConfigError> {
         let Reads::Lease { drift_ppm } = self.reads else { return Ok(()) };
-        let fail = |reason: &str| Err(("reads".to_string(), reason.to_string()));
+        let fail = |reason: &str| Err(ConfigError::new("reads", reason));
         if !(drift_ppm.is_finite() && (0.0..1e6).contains(&drift_ppm)) {
             return fail("drift_ppm: a number from 0 to below 1000000 parts per million");
         }
@@ -363,18 +366,21 @@ impl Raft {
         Ok(())
     }
 
-    fn check_logs(&self, nodes: u32) -> Result<(), (String, String)> {
+    fn check_logs(&self, nodes: u32) -> Result<(), ConfigError> {
         if self.initial_logs.len() > nodes as usize {
             let reason = format!("{} logs for {nodes} nodes", self.initial_logs.len());
-            return Err(("initial_logs".into(), reason));
+            return Err(ConfigError::new("initial_logs", reason));
         }
         for (i, terms) in self.initial_logs.iter().enumerate() {
             if terms.first() == Some(&0) || terms.windows(2).any(|pair| pair[0] > pair[1]) {
                 let reason = "terms must be at least 1 and must not decrease".to_string();
-                return Err((format!("initial_logs[{i}]"), reason));
+                return Err(ConfigError::new(format!("initial_logs[{i}]"), reason));
             }
             if terms.last().is_some_and(|term| *term > INITIAL_TERM_MAX) {
-                return Err((format!("initial_logs[{i}]"), format!("terms are at most {INITIAL_TERM_MAX}")));
+                return Err(ConfigError::new(
+                    format!("initial_logs[{i}]"),
+                    format!("terms are at most {INITIAL_TERM_MAX}"),
+                ));
             }
         }
         Ok(())

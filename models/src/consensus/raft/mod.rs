@@ -41,7 +41,7 @@ mod view;
 use std::sync::Arc;
 
 use sim_core::faults::Fault;
-use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, SimDuration, Terminology};
+use sim_core::{Call, ConfigError, EpochName, Node, NodeGroup, Peer, RoleClass, SimDuration, Terminology};
 
 pub use config::{Bug, Persistence, Quorums, Raft, Reads, Snapshots};
 pub use etcd::Etcd;
@@ -51,7 +51,8 @@ pub use node::{RaftConfig, RaftNode, Role};
 
 use crate::consensus::knobs::{majorities, random_timeout};
 use crate::interface::capabilities::{Capabilities, FaultWarnings, Probes, StartUpWait};
-use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary, built_in_model};
+use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary};
 use message::Timer;
 
 /// Role, mark and message names that Raft servers emit.
@@ -99,8 +100,20 @@ impl Model for Raft {
         "Raft consensus under a replicated key-value store (Ongaro & Ousterhout 2014)";
 
     const WORDS: Option<Vocabulary> = Some(WORDS);
+    const HOOKS: Hooks<Self> = Hooks {
+        // The page's engine has no loop for each model, but it judges many seeds of Raft.
+        #[cfg(target_family = "wasm")]
+        fast_loop: Some(|world, until, invariants| match invariants {
+            Some(observer) => world.run(until, observer),
+            None => world.run(until, &mut ()),
+        }),
+        capabilities: Self::capabilities,
+        probes: Self::probes,
+        start_up_wait: Self::start_up_wait,
+        ..built_in_hooks!(Raft)
+    };
 
-    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)
     }
 
@@ -202,26 +215,19 @@ impl Model for Raft {
     fn held<'n>(nodes: impl Iterator<Item = (Peer, &'n RaftNode)>) -> Option<Contents> {
         committed_state::committed_state(&nodes.map(|(_, node)| node).collect::<Vec<_>>())
     }
+}
 
-    /// The page's engine has no loop for each model, but it judges many seeds of Raft.
-    #[cfg(target_family = "wasm")]
-    const FAST: Option<crate::interface::Loop<Raft>> = Some(|world, until, invariants| match invariants {
-        Some(observer) => world.run(until, observer),
-        None => world.run(until, &mut ()),
-    });
-
-    fn start_up_wait(&self, timer: &Timer) -> Option<StartUpWait> {
-        (self.initial_leader.is_none() && matches!(timer, Timer::Election)).then_some(StartUpWait::Election)
+impl Raft {
+    fn capabilities(&self) -> Capabilities<'_> {
+        Capabilities { faults: Some(self), ..Capabilities::default() }
     }
-
-    built_in_model!();
 
     fn probes(&self) -> Probes<'_, RaftNode> {
         Probes { progress: Some(self), ..Probes::default() }
     }
 
-    fn capabilities(&self) -> Capabilities<'_> {
-        Capabilities { faults: Some(self), ..Capabilities::default() }
+    fn start_up_wait(&self, timer: &Timer) -> Option<StartUpWait> {
+        (self.initial_leader.is_none() && matches!(timer, Timer::Election)).then_some(StartUpWait::Election)
     }
 }
 

@@ -1,7 +1,7 @@
 //! Settings of Zab, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
-use sim_core::{Describe, SimDuration};
+use sim_core::{ConfigError, Describe, SimDuration};
 
 /// A key-value store replicated with Zab, ZooKeeper's atomic broadcast protocol. Clients may contact any server.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
@@ -55,8 +55,8 @@ impl Zab {
     ///
     /// # Errors
     /// Returns the invalid field and the reason.
-    pub fn check(&self) -> Result<(), (String, String)> {
-        let fail = |field: &str, reason: String| Err((field.to_string(), reason));
+    pub fn check(&self) -> Result<(), ConfigError> {
+        let fail = |field: &str, reason: String| Err(ConfigError::new(field, reason));
         if self.heartbeat < MIN_HEARTBEAT {
             return fail("heartbeat", format!("{MIN_HEARTBEAT} at least, found {}", self.heartbeat));
         }

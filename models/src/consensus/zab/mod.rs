@@ -26,11 +26,12 @@ mod zookeeper;
 
 use std::sync::Arc;
 
-use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology};
+use sim_core::{Call, ConfigError, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology};
 
 use crate::consensus::knobs::majorities;
 use crate::interface::capabilities::{Probes, StartUpWait};
-use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary, built_in_model};
+use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary};
 pub use config::{Reads, Zab};
 pub use invariants::Invariants;
 pub use message::{Message, Timer};
@@ -61,8 +62,10 @@ impl Model for Zab {
         ],
         messages: <Server as Node>::MESSAGE_KINDS,
     });
+    const HOOKS: Hooks<Self> =
+        Hooks { probes: Self::probes, start_up_wait: Self::start_up_wait, ..built_in_hooks!(Zab) };
 
-    fn validate(&self, _: &Cluster) -> Result<(), (String, String)> {
+    fn check_settings(&self, _: &Cluster) -> Result<(), ConfigError> {
         self.check()
     }
 
@@ -125,14 +128,14 @@ impl Model for Zab {
             NodeState::Down(_, disk) => out.stored(view::on_disk(disk)),
         }
     }
+}
+
+impl Zab {
+    fn probes(&self) -> Probes<'_, Server> {
+        Probes { progress: Some(self), ..Probes::default() }
+    }
 
     fn start_up_wait(&self, timer: &Timer) -> Option<StartUpWait> {
         matches!(timer, Timer::Elected | Timer::Beat).then_some(StartUpWait::Pause)
-    }
-
-    built_in_model!();
-
-    fn probes(&self) -> Probes<'_, Server> {
-        Probes { progress: Some(self), ..Probes::default() }
     }
 }

@@ -1,7 +1,7 @@
 //! Settings of a lock service with workers, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
-use sim_core::{Describe, SimDuration};
+use sim_core::{ConfigError, Describe, SimDuration};
 
 /// Workers that share one lock, which protects a storage node. The worker with the lock reads a record, changes it for
 /// a client, and writes it back. The lock servers are the last nodes of the cluster, the storage is the node before
@@ -75,8 +75,8 @@ impl LockService {
     ///
     /// # Errors
     /// Returns the name of the invalid field and the reason.
-    pub fn check(&self, nodes: u32) -> Result<(), (String, String)> {
-        let fail = |field: &str, reason: String| Err((field.to_string(), reason));
+    pub fn check(&self, nodes: u32) -> Result<(), ConfigError> {
+        let fail = |field: &str, reason: String| Err(ConfigError::new(field, reason));
         if nodes < 3 {
             let reason = "the cluster needs 3 nodes at least: a worker, the storage and the lock service";
             return fail("purpose", reason.into());

@@ -15,11 +15,12 @@ mod worker;
 use sim_core::clients::ClientConfig;
 use sim_core::clients::workload::OperationKind;
 use sim_core::observers::recording::StateSnapshot;
-use sim_core::{Disk, Node, NodeGroup, Peer, RoleClass, Terminology};
+use sim_core::{ConfigError, Disk, Node, NodeGroup, Peer, RoleClass, Terminology};
 
 use crate::interface::capabilities::{Capabilities, ClientRules, Sizing};
+use crate::interface::hooks::{Hooks, built_in_hooks};
 use crate::interface::{
-    Cluster, Contents, DiskView, Knob, Model, NodeCount, NodeState, StateView, Vocabulary, built_in_model,
+    Cluster, Contents, DiskView, Knob, Model, NodeCount, NodeState, StateView, Vocabulary,
 };
 use crate::kit::lease::{GrantConfig, Lock, Rule, Service, Token, decode_lock};
 use crate::kit::wal::peek;
@@ -81,13 +82,19 @@ impl Model for LockService {
         marks: &["disk failed", "fenced off", "lease expired", "lock acquired", "lock lost", "log refused"],
         messages: <Member as Node>::MESSAGE_KINDS,
     });
+    const HOOKS: Hooks<Self> = Hooks {
+        node_count: Some(NodeCount::new(
+            "workers",
+            "Number of workers, in place of `cluster.nodes`. Default: 2.",
+            2,
+        )),
+        capabilities: Self::capabilities,
+        ..built_in_hooks!(LockService)
+    };
 
-    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)
     }
-
-    const NODE_COUNT: Option<NodeCount> =
-        Some(NodeCount::new("workers", "Number of workers, in place of `cluster.nodes`. Default: 2.", 2));
 
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
         const SHORTER: [f64; 2] = [0.03, 0.1];
@@ -146,9 +153,9 @@ impl Model for LockService {
             NodeState::Down(_, disk) => out.stored(on_disk(disk)),
         }
     }
+}
 
-    built_in_model!();
-
+impl LockService {
     fn capabilities(&self) -> Capabilities<'_> {
         Capabilities { sizing: Some(self), clients: Some(self), ..Capabilities::default() }
     }
@@ -161,7 +168,7 @@ impl Sizing for LockService {
 }
 
 impl ClientRules for LockService {
-    fn check_clients(&self, _: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
+    fn check_clients(&self, _: &Cluster, clients: &[ClientConfig]) -> Result<(), ConfigError> {
         let (offered, reason): (&[OperationKind], _) = if self.purpose == Purpose::Clients {
             (
                 &[OperationKind::Lock, OperationKind::Acquire, OperationKind::Release],
@@ -179,10 +186,13 @@ impl ClientRules for LockService {
         };
         for (i, client) in clients.iter().enumerate() {
             if client.workload.operations.iter().any(|(ask, _)| !offered.contains(ask)) {
-                return Err((format!("clients[{i}].workload.operations"), reason.into()));
+                return Err(ConfigError::new(format!("clients[{i}].workload.operations"), reason));
             }
             if self.purpose == Purpose::Clients && client.workload.keys > 0 {
-                return Err((format!("clients[{i}].workload.keys"), "must be 0: there is one lock".into()));
+                return Err(ConfigError::new(
+                    format!("clients[{i}].workload.keys"),
+                    "must be 0: there is one lock",
+                ));
             }
         }
         Ok(())

@@ -1,7 +1,7 @@
 //! Settings of transactions over several services, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
-use sim_core::{Describe, Ratio, SimDuration};
+use sim_core::{ConfigError, Describe, Ratio, SimDuration};
 
 /// Shop orders that three services must carry out together, each with its own database. The first creates the order,
 /// the second takes the payment, and the third takes the goods from stock. The last three nodes of the cluster are
@@ -170,8 +170,8 @@ impl Transactions {
     ///
     /// # Errors
     /// Returns the invalid field and the reason.
-    pub fn check(&self, nodes: u32) -> Result<(), (String, String)> {
-        let fail = |field: &str, reason: String| Err((field.to_string(), reason));
+    pub fn check(&self, nodes: u32) -> Result<(), ConfigError> {
+        let fail = |field: &str, reason: String| Err(ConfigError::new(field, reason));
         if nodes <= SERVICES {
             return fail(
                 "protocol",

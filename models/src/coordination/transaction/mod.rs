@@ -29,11 +29,12 @@ use std::sync::Arc;
 
 use sim_core::clients::ClientConfig;
 use sim_core::nodes::node_enum;
-use sim_core::{Call, NodeGroup, Peer, RequestId, Terminology};
+use sim_core::{Call, ConfigError, NodeGroup, Peer, RequestId, Terminology};
 
 use crate::consensus::raft::{self, RaftConfig};
 use crate::interface::capabilities::{Capabilities, ClientRules, Sizing};
-use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, StateView, Vocabulary, built_in_model};
+use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, StateView, Vocabulary};
 use config::{GROUPS, SERVICES};
 pub use config::{IdempotencyKeys, KeyWritePoint, Protocol, Publish, ReplyPoint, Transactions};
 pub use coordinator::Coordinator;
@@ -120,20 +121,23 @@ impl Model for Transactions {
         "orders that several services carry out together: two-phase commit, sagas, outbox, idempotency keys";
 
     const WORDS: Option<Vocabulary> = Some(Vocabulary { roles: &ROLES, marks: &MARKS, messages: &MESSAGES });
+    const HOOKS: Hooks<Self> = Hooks {
+        node_count: Some(NodeCount::new(
+            "coordinators",
+            "Number of coordinators, in place of `cluster.nodes`. Default: 1.",
+            1,
+        )),
+        capabilities: Self::capabilities,
+        ..built_in_hooks!(Transactions)
+    };
 
-    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)
     }
 
     fn offers(&self, call: &Call) -> bool {
         matches!(call, Call::Append(_) | Call::Read)
     }
-
-    const NODE_COUNT: Option<NodeCount> = Some(NodeCount::new(
-        "coordinators",
-        "Number of coordinators, in place of `cluster.nodes`. Default: 1.",
-        1,
-    ));
 
     /// Timers only get shorter, because `Effects` has a deadline. Safety rests on the `ttl` of idempotency keys.
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
@@ -173,9 +177,9 @@ impl Model for Transactions {
         out.text(|| view::text(node));
         out.json(|| view::object(node));
     }
+}
 
-    built_in_model!();
-
+impl Transactions {
     fn capabilities(&self) -> Capabilities<'_> {
         Capabilities {
             sizing: Some(self),
@@ -195,7 +199,7 @@ impl Sizing for Transactions {
 
 impl ClientRules for Transactions {
     /// Every node redirects the requests that it does not serve.
-    fn check_clients(&self, _: &Cluster, _: &[ClientConfig]) -> Result<(), (String, String)> {
+    fn check_clients(&self, _: &Cluster, _: &[ClientConfig]) -> Result<(), ConfigError> {
         Ok(())
     }
 

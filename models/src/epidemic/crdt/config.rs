@@ -1,7 +1,7 @@
 //! Scenario settings of the CRDT model.
 
 use serde::{Deserialize, Serialize};
-use sim_core::{Describe, SimDuration};
+use sim_core::{ConfigError, Describe, SimDuration};
 
 use crate::epidemic::gossip::anti_entropy::Compare;
 use crate::epidemic::gossip::plumtree::Tree;
@@ -106,8 +106,8 @@ impl Crdt {
     ///
     /// # Errors
     /// Returns the name of the invalid field and the reason.
-    pub fn check(&self, nodes: u32) -> Result<(), (String, String)> {
-        let fail = |field: &str, reason: String| Err((field.to_string(), reason));
+    pub fn check(&self, nodes: u32) -> Result<(), ConfigError> {
+        let fail = |field: &str, reason: String| Err(ConfigError::new(field, reason));
         if self.interval == SimDuration::ZERO {
             return fail("interval", "must be longer than 0".into());
         }
@@ -129,8 +129,7 @@ impl Crdt {
                 if nodes < 2 {
                     return fail("dissemination", "a broadcast needs at least 2 nodes".into());
                 }
-                tree.check()
-                    .map_err(|(path, reason)| (format!("dissemination.Plumtree.tree.{path}"), reason))?;
+                tree.check().map_err(|error: ConfigError| error.within("dissemination.Plumtree.tree"))?;
             }
             (Dissemination::Rumor { stop_rule: StopRule::Coin { k }, .. }, _)
                 if !(k >= 1.0 && k.is_finite()) =>
@@ -148,7 +147,7 @@ impl Crdt {
                 );
             }
             (Dissemination::AntiEntropy(compare), _) => {
-                compare.check().map_err(|reason| ("dissemination".to_string(), reason))?
+                compare.check().map_err(|reason| ConfigError::new("dissemination", reason))?
             }
         }
         Ok(())

@@ -32,12 +32,11 @@ pub(crate) mod state;
 mod tests;
 pub(crate) mod types;
 
-use sim_core::{Call, Node, NodeGroup, Peer, Terminology, Time};
+use sim_core::{Call, ConfigError, Node, NodeGroup, Peer, Terminology, Time};
 
 use crate::epidemic::gossip::plumtree::Plumtree;
-use crate::interface::{
-    Cluster, Contents, Knob, Model, NodeState, Replicas, StateView, Vocabulary, built_in_model,
-};
+use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::{Cluster, Contents, Knob, Model, NodeState, Replicas, StateView, Vocabulary};
 
 pub use config::{Crdt, DeltaMode, Dissemination, Kind};
 pub use message::Message;
@@ -69,8 +68,9 @@ impl Model for Crdt {
         ],
         messages: <CrdtNode as Node>::MESSAGE_KINDS,
     });
+    const HOOKS: Hooks<Self> = built_in_hooks!(Crdt);
 
-    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)
     }
 
@@ -125,6 +125,4 @@ impl Model for Crdt {
             lines.collect::<Vec<_>>().join("\n")
         });
     }
-
-    built_in_model!();
 }

@@ -14,14 +14,17 @@ use sim_core::env::fingerprint::content_hash;
 use sim_core::observers::recording::StateSnapshot;
 use sim_core::records::progress::{Gap, Topic};
 use sim_core::types::number::counted;
-use sim_core::{Bytes, Call, Context, Describe, Node, NodeGroup, Peer, Reply, Request, SimDuration, Value};
+use sim_core::{
+    Bytes, Call, ConfigError, Context, Describe, Node, NodeGroup, Peer, Reply, Request, SimDuration, Value,
+};
 
 use crate::epidemic::gossip::rumor::Exchange;
 use crate::epidemic::gossip::{merkle, random_peer};
 use crate::interface::capabilities::Probes;
 use crate::interface::facts::Digest;
+use crate::interface::hooks::{Hooks, built_in_hooks};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
-use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary, built_in_model};
+use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
 use crate::kit::incarnation::{DuplicateFilter, initial_id};
 
 /// Anti-entropy: nodes reconcile their databases with random peers.
@@ -350,9 +353,10 @@ impl Model for AntiEntropy {
 
     const WORDS: Option<Vocabulary> =
         Some(Vocabulary { roles: &[], marks: &["applied"], messages: &["hashes", "rows"] });
+    const HOOKS: Hooks<Self> = Hooks { probes: Self::probes, ..built_in_hooks!(AntiEntropy) };
 
-    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
-        let fail = |path: &str, reason: &str| Err((path.to_string(), reason.to_string()));
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
+        let fail = |path: &str, reason: &str| Err(ConfigError::new(path, reason));
         if cluster.nodes < 2 {
             return fail("", "comparing needs at least 2 nodes");
         }
@@ -371,7 +375,7 @@ impl Model for AntiEntropy {
                 "hashes do not show which node is newer; set exchange: PushPull or compare: Full",
             );
         }
-        self.compare.check().map_err(|reason| ("compare.depth".to_string(), reason))
+        self.compare.check().map_err(|reason| ConfigError::new("compare.depth", reason))
     }
 
     fn offers(&self, call: &Call) -> bool {
@@ -389,9 +393,9 @@ impl Model for AntiEntropy {
             out.show(&Digest::new(node.digest(), counted(node.len() as u64, "key")));
         }
     }
+}
 
-    built_in_model!();
-
+impl AntiEntropy {
     fn probes(&self) -> Probes<'_, AntiEntropyNode> {
         Probes { progress: Some(self), ..Probes::default() }
     }

@@ -9,12 +9,13 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use sim_core::records::progress::{Gap, Topic};
-use sim_core::{Call, Context, Describe, Node, NodeGroup, Peer, SimDuration};
+use sim_core::{Call, ConfigError, Context, Describe, Node, NodeGroup, Peer, SimDuration};
 
 use crate::epidemic::gossip::random_peer;
 use crate::interface::capabilities::Probes;
+use crate::interface::hooks::{Hooks, built_in_hooks};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
-use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary, built_in_model};
+use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
 
 /// Push-sum: the average of all nodes' values by gossip.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
@@ -139,16 +140,17 @@ impl Model for PushSum {
 
     const WORDS: Option<Vocabulary> =
         Some(Vocabulary { roles: &[], marks: &["settled", "unsettled"], messages: &["half"] });
+    const HOOKS: Hooks<Self> = Hooks { probes: Self::probes, ..built_in_hooks!(PushSum) };
 
-    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         if cluster.nodes < 2 {
-            return Err((String::new(), "an average needs at least 2 nodes".into()));
+            return Err(ConfigError::new(String::new(), "an average needs at least 2 nodes"));
         }
         if self.round == SimDuration::ZERO {
-            return Err(("round".into(), "more than 0".into()));
+            return Err(ConfigError::new("round", "more than 0"));
         }
         if !(self.tolerance.is_finite() && self.tolerance > 0.0) {
-            return Err(("tolerance".into(), "a finite number above 0".into()));
+            return Err(ConfigError::new("tolerance", "a finite number above 0"));
         }
         Ok(())
     }
@@ -171,9 +173,9 @@ impl Model for PushSum {
         out.put("estimate", format_args!("{:.4}", node.estimate()));
         out.put("settled", node.settled);
     }
+}
 
-    built_in_model!();
-
+impl PushSum {
     fn probes(&self) -> Probes<'_, PushSumNode> {
         Probes { progress: Some(self), ..Probes::default() }
     }

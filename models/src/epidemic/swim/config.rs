@@ -1,7 +1,7 @@
 //! Settings of SWIM and Lifeguard, and their validation. The defaults of memberlist are in `memberlist.rs`.
 
 use serde::{Deserialize, Serialize};
-use sim_core::{Describe, SimDuration};
+use sim_core::{ConfigError, Describe, SimDuration};
 
 use crate::epidemic::swim::formulas;
 use crate::interface::Cluster;
@@ -135,8 +135,8 @@ impl Swim {
     }
 
     /// Checks the settings against the cluster. Returns the invalid field, and why it is invalid.
-    pub(super) fn check(&self, cluster: &Cluster) -> Result<(), (String, String)> {
-        let fail = |path: &str, reason: &str| Err((path.to_string(), reason.to_string()));
+    pub(super) fn check(&self, cluster: &Cluster) -> Result<(), ConfigError> {
+        let fail = |path: &str, reason: &str| Err(ConfigError::new(path, reason));
         if cluster.nodes < 2 {
             return fail("", "membership needs at least 2 nodes");
         }

@@ -7,14 +7,15 @@
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use sim_core::{Call, Describe, NodeGroup, Peer, SimDuration, Terminology, Time};
+use sim_core::{Call, ConfigError, Describe, NodeGroup, Peer, SimDuration, Terminology, Time};
 
 use crate::epidemic::swim::config::{Choice, Gossip, Lifeguard, Phases, Suspicion, Swim};
 use crate::epidemic::swim::formulas;
 use crate::epidemic::swim::node::{NodeConfig, SwimNode};
 use crate::interface::capabilities::Probes;
+use crate::interface::hooks::{Hooks, built_in_hooks};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
-use crate::interface::{Cluster, Model, NodeState, Replicas, StateView, Vocabulary, built_in_model};
+use crate::interface::{Cluster, Model, NodeState, Replicas, StateView, Vocabulary};
 
 /// Number of updates that fit into one packet of 1,400 bytes.
 const PIGGYBACK: u32 = 20;
@@ -120,12 +121,13 @@ impl Model for Memberlist {
         "SWIM membership as HashiCorp's memberlist has it, with its names and defaults";
 
     const WORDS: Option<Vocabulary> = Swim::WORDS;
+    const HOOKS: Hooks<Self> = Hooks { probes: Self::probes, ..built_in_hooks!(Memberlist) };
 
-    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
-        self.swim(cluster.nodes).check(cluster).map_err(|(path, reason)| {
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
+        self.swim(cluster.nodes).check(cluster).map_err(|ConfigError { path, message }| {
             let renamed =
                 FIELD_NAMES.iter().find(|(swim, _)| *swim == path).map(|(_, renamed)| (*renamed).to_string());
-            (renamed.unwrap_or(path), reason)
+            ConfigError { path: renamed.unwrap_or(path), message }
         })
     }
 
@@ -156,9 +158,9 @@ impl Model for Memberlist {
             Swim::inspect(NodeState::Up(node), out);
         }
     }
+}
 
-    built_in_model!();
-
+impl Memberlist {
     fn probes(&self) -> Probes<'_, SwimNode> {
         Probes { progress: Some(self), ..Probes::default() }
     }

@@ -20,10 +20,11 @@ mod tests;
 
 use std::sync::Arc;
 
-use sim_core::{Call, NodeGroup, Peer, Terminology, Time};
+use sim_core::{Call, ConfigError, NodeGroup, Peer, Terminology, Time};
 
 use crate::interface::capabilities::Probes;
-use crate::interface::{Cluster, Knob, Model, NodeState, Replicas, StateView, Vocabulary, built_in_model};
+use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::{Cluster, Knob, Model, NodeState, Replicas, StateView, Vocabulary};
 pub use config::Swim;
 pub use memberlist::Memberlist;
 use node::{NodeConfig, SwimNode};
@@ -41,8 +42,9 @@ impl Model for Swim {
         marks: &["declared dead", "refuted"],
         messages: &["ping", "ping-req", "ack", "nack", "gossip", "sync", "state"],
     });
+    const HOOKS: Hooks<Self> = Hooks { probes: Self::probes, ..built_in_hooks!(Swim) };
 
-    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster)
     }
 
@@ -85,9 +87,9 @@ impl Model for Swim {
         }
         out.text(|| membership::view(node));
     }
+}
 
-    built_in_model!();
-
+impl Swim {
     fn probes(&self) -> Probes<'_, SwimNode> {
         Probes { progress: Some(self), ..Probes::default() }
     }

@@ -1,7 +1,7 @@
 //! The code of a model that runs for every event or every sample, behind an object-safe trait.
 //!
-//! Generic code is compiled in the crate that gives it its types. [`Model::runnable`] decides which crate that is: a
-//! built-in model overrides it with `built_in_model!`, so its event loop compiles here, optimised for speed.
+//! Generic code is compiled in the crate that gives it its types. The hook `runnable` decides which crate that is: a
+//! built-in model sets it with `built_in_hooks!`, so its event loop compiles here, optimised for speed.
 
 mod convergence;
 mod sample;
@@ -16,6 +16,7 @@ use sim_core::engine::observer::DynObserver;
 use sim_core::records::Record;
 use sim_core::{Disk, Node, NodeGroup, States, Time, Violation};
 
+use super::hooks::probes_of;
 use super::progress::{Observed, Scope};
 use super::{Cluster, IS_RELEASE_BUILD, Model, NodeState, StateView};
 pub use convergence::Convergence;
@@ -23,18 +24,6 @@ pub use sample::{ClusterSample, FinalState, SampleKind};
 pub use setup::Setup;
 pub use typed::TypedRun;
 pub use watch::{StopTrigger, Watch};
-
-/// Overrides [`Model::runnable`] with its default, which then compiles in this crate and not in the caller's.
-/// Also defines the deprecated views, which requires `inspect`.
-macro_rules! built_in_model {
-    () => {
-        #[inline(never)]
-        fn runnable(&self) -> &dyn $crate::interface::runnable::Runnable {
-            self
-        }
-    };
-}
-pub(crate) use built_in_model;
 
 /// The parts of a [`Model`] that depend on its node type.
 pub trait Runnable {
@@ -87,7 +76,7 @@ pub struct Ending {
 }
 
 fn audited_groups<M: Model>(model: &M, cluster: &Cluster) -> Vec<NodeGroup<<M::Node as Node>::Config>> {
-    model.probes().audit.map_or_else(|| model.groups(cluster), |audit| audit.audited_groups(cluster))
+    probes_of(model).audit.map_or_else(|| model.groups(cluster), |audit| audit.audited_groups(cluster))
 }
 
 impl<M: Model> Runnable for M {
@@ -108,7 +97,7 @@ impl<M: Model> Runnable for M {
     }
 
     fn progress(&self, states: States<'_, AnyNode>, scope: &Scope<'_>) -> Option<Observed> {
-        Some(Observed::by(self.probes().progress?, states.typed(AnyNode::get), scope))
+        Some(Observed::by(probes_of(self).progress?, states.typed(AnyNode::get), scope))
     }
 
     fn final_state(&self, states: States<'_, AnyNode>, at: Time, is_audited: bool) -> FinalState {
@@ -127,13 +116,17 @@ impl<M: Model> Runnable for M {
 
     fn run_typed(&self, run: TypedRun<'_, '_>) -> Option<Ending> {
         // The conditions are constant, so a build has only the loops that it can reach.
-        if const { M::FAST.is_some() }
-            && let Some(fast) = M::FAST.filter(|_| run.watch.is_idle())
+        if const { M::HOOKS.fast_loop.is_some() }
+            && let Some(fast) = const { M::HOOKS.fast_loop }.filter(|_| run.watch.is_idle())
         {
             return Some(
                 run.with_loop(self, &move |world, until, invariants, _| fast(world, until, invariants)),
             );
         }
-        if const { M::TYPED_LOOP && IS_RELEASE_BUILD } { Some(run.with_generic_loop(self)) } else { None }
+        if const { M::HOOKS.has_typed_loop && IS_RELEASE_BUILD } {
+            Some(run.with_generic_loop(self))
+        } else {
+            None
+        }
     }
 }

@@ -6,6 +6,7 @@ use sim_core::{Peer, SimDuration, States, Time};
 
 use crate::interface::capabilities::Probes;
 use crate::interface::deadlock::Deadlocks;
+use crate::interface::hooks::probes_of;
 use crate::interface::surviving_writes::SurvivingWrites;
 use crate::interface::{Contents, Model, Replicas};
 
@@ -62,7 +63,7 @@ impl ClusterSample {
         let mut nodes: Vec<(Peer, &M::Node)> = Vec::with_capacity(states.len());
         nodes.extend(states.live());
         if kind == SampleKind::Deadlocks {
-            let found = model.probes().deadlocks.map(|probe| probe.deadlocks(&mut nodes.into_iter()));
+            let found = probes_of(model).deadlocks.map(|probe| probe.deadlocks(&mut nodes.into_iter()));
             return ClusterSample { deadlocks: found.unwrap_or_default(), ..ClusterSample::default() };
         }
         let all_up = nodes.len() == states.len();
@@ -90,7 +91,7 @@ impl FinalState {
         at: Time,
         is_audited: bool,
     ) -> FinalState {
-        let Probes { audit, totals, readiness, queues, .. } = model.probes();
+        let Probes { audit, totals, readiness, queues, .. } = probes_of(model);
         FinalState {
             cost: M::cost(states.live(), at),
             survivors: M::survivors(states.live(), at),

@@ -7,6 +7,7 @@ use sim_core::records::Record;
 use sim_core::{Time, Violation, World};
 
 use super::{ClusterSample, Ending, FinalState, SampleKind, Setup, Simulation, Watch};
+use crate::interface::hooks::probes_of;
 use crate::interface::progress::{Observed, Scope};
 use crate::interface::{Cluster, Model};
 
@@ -93,7 +94,7 @@ impl<M: Model> Simulation for Typed<'_, '_, M> {
     }
 
     fn progress(&self, scope: &Scope<'_>) -> Option<Observed> {
-        Some(Observed::by(self.model.probes().progress?, self.world.states(), scope))
+        Some(Observed::by(probes_of(self.model).progress?, self.world.states(), scope))
     }
 
     fn record(&self) -> &Record {

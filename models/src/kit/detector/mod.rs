@@ -12,7 +12,7 @@ pub(crate) mod presets;
 use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
-use sim_core::{Describe, SimDuration, Time};
+use sim_core::{ConfigError, Describe, SimDuration, Time};
 
 use phi::{Intervals, Phi};
 use presets::{Akka, Cassandra};
@@ -55,11 +55,13 @@ impl Detector {
     ///
     /// # Errors
     /// Returns the path of the first invalid field and the reason.
-    pub fn validate(&self, heartbeats: SimDuration) -> Result<(), (String, String)> {
-        let fail = |path: &str, reason: String| Err((path.to_string(), reason));
+    pub fn validate(&self, heartbeats: SimDuration) -> Result<(), ConfigError> {
+        let fail = |path: &str, reason: String| Err(ConfigError::new(path, reason));
         match self {
             Detector::Timeout(SimDuration::ZERO) => fail("Timeout", "more than 0".into()),
-            Detector::Phi(phi) => phi.validate().map_err(|(field, reason)| (format!("Phi.{field}"), reason)),
+            Detector::Phi(phi) => {
+                phi.validate().map_err(|(field, reason)| ConfigError::new(format!("Phi.{field}"), reason))
+            }
             Detector::Akka(Akka { threshold: phi, .. })
             | Detector::Cassandra(Cassandra { phi_convict_threshold: phi, .. })
                 if !(*phi > 0.0 && *phi <= 300.0) =>

@@ -211,6 +211,22 @@ impl Intervals {
             IntervalDistribution::Exponential => mean * self.threshold_y,
         })
     }
+
+    /// The definition that `timeout` inverts.
+    #[cfg(test)]
+    fn phi(&self, silence: SimDuration) -> f64 {
+        let (mean, deviation) = self.fit();
+        match self.distribution {
+            IntervalDistribution::Exponential => phi_at(self.distribution, silence.0 as f64 / mean),
+            IntervalDistribution::Normal | IntervalDistribution::Logistic if deviation > 0.0 => {
+                phi_at(self.distribution, (silence.0 as f64 - mean) / deviation)
+            }
+            IntervalDistribution::Normal | IntervalDistribution::Logistic if silence.0 as f64 > mean => {
+                f64::INFINITY
+            }
+            IntervalDistribution::Normal | IntervalDistribution::Logistic => 0.0,
+        }
+    }
 }
 
 /// Returns φ at `y` standard deviations above the mean. For the exponential distribution, `y` is in multiples of the

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sim_core::nodes::Connections;
+use sim_core::nodes::hooks::Hooks;
 use sim_core::{Context, Node, PayloadItem, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time};
 
 use super::NodeConfig;
@@ -66,7 +67,8 @@ impl Node for Broker {
     type Timer = Timer;
     const MESSAGE_KINDS: &'static [&'static str] = Message::KINDS;
     // Only clients react to a reset. Brokers and the controller wait until the peer's session expires.
-    const TRANSPORT: Connections = Connections::LASTING;
+    const HOOKS: Hooks<Self> =
+        Hooks { transport: Connections::LASTING, heap_bytes: Self::heap_bytes, ..Hooks::NONE };
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Broker {
         let mut restored = empty_replicas(shared, ctx.me());
@@ -162,13 +164,6 @@ impl Node for Broker {
         Some(self.begin_shutdown(ctx))
     }
 
-    /// The replicas of a partition share their batches.
-    fn heap_bytes(&self) -> usize {
-        let records: u64 =
-            self.replicas.values().map(|replica| replica.log.end() - replica.log.start()).sum();
-        records as usize * size_of::<Record>() / self.shared.settings.replication_factor as usize
-    }
-
     fn progress(&self) -> u64 {
         self.replicas.values().map(|replica| replica.log.end()).sum()
     }
@@ -187,6 +182,15 @@ impl Node for Broker {
 
     fn refusal(message: &Message) -> Option<Message> {
         message.refusal()
+    }
+}
+
+impl Broker {
+    /// The replicas of a partition share their batches.
+    fn heap_bytes(&self) -> usize {
+        let records: u64 =
+            self.replicas.values().map(|replica| replica.log.end() - replica.log.start()).sum();
+        records as usize * size_of::<Record>() / self.shared.settings.replication_factor as usize
     }
 }
 

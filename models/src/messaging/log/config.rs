@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use sim_core::clients::ClientConfig;
-use sim_core::{Describe, Rate, Routing, SimDuration};
+use sim_core::{ConfigError, Describe, Rate, Routing, SimDuration};
 
 use super::cleanup::config::Cleanup;
 use super::groups::config::{Commit, ConsumerGroup};
@@ -163,10 +163,10 @@ const PARTITIONS_MAX: u32 = 10_000;
 /// Number of recent batches per producer that a leader remembers for deduplication (Kafka's `NUM_BATCHES_TO_RETAIN`).
 pub(super) const BATCHES_TO_RETAIN: usize = 5;
 
-pub(super) type Checked = Result<(), (String, String)>;
+pub(super) type Checked = Result<(), ConfigError>;
 
 pub(super) fn fail(field: &str, reason: String) -> Checked {
-    Err((field.to_string(), reason))
+    Err(ConfigError::new(field, reason))
 }
 
 impl PartitionedLog {

@@ -51,13 +51,13 @@ use std::sync::Arc;
 
 use sim_core::clients::ClientConfig;
 use sim_core::{
-    Answer, Call, EpochName, Node, NodeGroup, Peer, Reply, RoleClass, SimDuration, Terminology, Time, Value,
+    Answer, Call, ConfigError, EpochName, Node, NodeGroup, Peer, Reply, RoleClass, SimDuration, Terminology,
+    Time, Value,
 };
 
 use crate::interface::capabilities::{Capabilities, ClientRules, Sizing};
-use crate::interface::{
-    Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary, built_in_model,
-};
+use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary};
 use crate::messaging::knobs::{IN_FLIGHT_MAX, SOONER};
 pub use application::Application;
 pub use broker::Broker;
@@ -200,10 +200,15 @@ impl Model for PartitionedLog {
     });
 
     const REPLICATED: bool = true;
+    const HOOKS: Hooks<Self> = Hooks {
+        node_count: Some(NodeCount::BROKERS),
+        capabilities: Self::capabilities,
+        ..built_in_hooks!(PartitionedLog)
+    };
 
-    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         if let Some(rate) = self.background_rate.filter(|rate| rate.get() > 1e8) {
-            return Err(("background_rate".into(), format!("at most 100000000/s, found {rate}")));
+            return Err(ConfigError::new("background_rate", format!("at most 100000000/s, found {rate}")));
         }
         self.check(cluster.nodes)
     }
@@ -216,8 +221,6 @@ impl Model for PartitionedLog {
             _ => false,
         }
     }
-
-    const NODE_COUNT: Option<NodeCount> = Some(NodeCount::BROKERS);
 
     /// `messaging/knobs.rs` says which settings are left out, and why.
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
@@ -313,9 +316,9 @@ impl Model for PartitionedLog {
             NodeState::Down(_, disk) => out.stored(view::on_disk(disk)),
         }
     }
+}
 
-    built_in_model!();
-
+impl PartitionedLog {
     fn capabilities(&self) -> Capabilities<'_> {
         Capabilities { sizing: Some(self), clients: Some(self), ..Capabilities::default() }
     }
@@ -328,7 +331,7 @@ impl Sizing for PartitionedLog {
 }
 
 impl ClientRules for PartitionedLog {
-    fn check_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
+    fn check_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), ConfigError> {
         self.check_routing(cluster.nodes, clients)
     }
 

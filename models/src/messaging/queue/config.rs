@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use sim_core::policy::backoff::Backoff;
-use sim_core::{Describe, Distribution, Ratio, SimDuration};
+use sim_core::{ConfigError, Describe, Distribution, Ratio, SimDuration};
 
 use crate::messaging::redelivery::Redelivery;
 
@@ -187,8 +187,8 @@ impl TaskQueue {
     ///
     /// # Errors
     /// Returns the invalid field and the reason.
-    pub fn check(&self, nodes: u32) -> Result<(), (String, String)> {
-        let fail = |field: &str, reason: String| Err((field.to_string(), reason));
+    pub fn check(&self, nodes: u32) -> Result<(), ConfigError> {
+        let fail = |field: &str, reason: String| Err(ConfigError::new(field, reason));
         let Some(max) = nodes.checked_sub(2).filter(|max| *max > 0) else {
             return fail(
                 "workers",

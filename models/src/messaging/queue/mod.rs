@@ -38,11 +38,12 @@ use std::sync::Arc;
 
 use sim_core::nodes::node_enum;
 use sim_core::policy::backoff::Backoff;
-use sim_core::{Call, EpochName, FileId, NodeGroup, Peer, Terminology, Value};
+use sim_core::{Call, ConfigError, EpochName, FileId, NodeGroup, Peer, Terminology, Value};
 
 use crate::consensus::raft::{self, RaftConfig};
 use crate::interface::capabilities::{Capabilities, Sizing};
-use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, StateView, Vocabulary, built_in_model};
+use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, StateView, Vocabulary};
 use crate::messaging::knobs::SOONER;
 pub use broker::Broker;
 pub use config::{Acknowledge, Promote, Queue, TaskQueue};
@@ -151,16 +152,19 @@ impl Model for TaskQueue {
     const SUMMARY: &'static str = "a queue of tasks with workers: acknowledgements, prefetch, visibility timeouts, mirrors or a quorum (RabbitMQ, SQS)";
 
     const WORDS: Option<Vocabulary> = Some(Vocabulary { roles: &ROLES, marks: &MARKS, messages: &MESSAGES });
+    const HOOKS: Hooks<Self> = Hooks {
+        node_count: Some(NodeCount::BROKERS),
+        capabilities: Self::capabilities,
+        ..built_in_hooks!(TaskQueue)
+    };
 
-    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)
     }
 
     fn offers(&self, call: &Call) -> bool {
         matches!(call, Call::Enqueue(_) | Call::Read)
     }
-
-    const NODE_COUNT: Option<NodeCount> = Some(NodeCount::BROKERS);
 
     /// `messaging/knobs.rs` says which settings are left out, and why.
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
@@ -205,9 +209,9 @@ impl Model for TaskQueue {
             NodeState::Down(_, disk) => out.stored(view::on_disk(disk)),
         }
     }
+}
 
-    built_in_model!();
-
+impl TaskQueue {
     fn capabilities(&self) -> Capabilities<'_> {
         Capabilities { sizing: Some(self), shares_lists: true, ..Capabilities::default() }
     }

@@ -92,7 +92,7 @@ impl Tasks {
 pub(super) fn mark_requeue<M, T>(next: AfterFailure, ctx: &mut Context<'_, M, T>) {
     ctx.mark(next.mark());
     if next != AfterFailure::DeadLetter {
-        // The released name of the mark `redelivered`.
+        // Stored scenarios can name the mark `redelivered` so.
         ctx.mark("returned");
     }
 }

@@ -11,13 +11,11 @@ macro_rules! messages {
     ($($(#[$doc:meta])* $name:ident($model:ty)),+ $(,)?) => {
         /// A message between the nodes of an embedded database.
         #[derive(Clone, PartialEq, Hash)]
-        #[non_exhaustive]
         pub enum DbMessage { $($(#[$doc])* $name(<<$model as Model>::Node as Node>::Message)),+ }
 
         /// An engine timer of a node in the service graph. It stands for either the node's own earliest timer or a
         /// timer of its embedded database.
         #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-        #[non_exhaustive]
         pub enum DbTimer {
             /// The earliest timer in the node's own `Timers`.
             Own,

@@ -18,6 +18,7 @@ mod wakes;
 use std::hint::cold_path;
 use std::sync::Arc;
 
+use sim_core::nodes::hooks::Hooks;
 use sim_core::nodes::{Connections, Tcp, Transit, UserNodes};
 use sim_core::{Node, PayloadItem, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time};
 
@@ -69,16 +70,20 @@ impl Node for ServiceNode {
     type Message = Message;
     type Timer = DbTimer;
     const MESSAGE_KINDS: &'static [&'static str] = WORDS.messages;
-
-    fn heap_bytes(&self) -> usize {
-        let own = match &self.role {
-            Role::Server(server) => server.heap_bytes(),
-            Role::Topic(topic) => topic.heap_bytes(),
-            _ => 0,
-        };
-        let guests = self.guests.as_ref().map_or(0, |guests| guests.host.heap_bytes());
-        own + guests + self.caller.heap_bytes() + size_of_val(self.pause_buffer.as_slice())
-    }
+    const HOOKS: Hooks<Self> = Hooks {
+        transport: Connections::PER_CALL,
+        connections: Self::connections,
+        transit: Self::transit,
+        tcp: Self::tcp,
+        keeps_connection: Self::keeps_connection,
+        on_connection_lost: Self::on_connection_lost,
+        user_nodes: Self::user_nodes,
+        locate_clients: Self::locate_clients,
+        watches_machines: Self::watches_machines,
+        on_silence: Self::on_silence,
+        heap_bytes: Self::heap_bytes,
+        ..Hooks::NONE
+    };
 
     fn boot(config: &NodePlan, ctx: &mut Ctx<'_>) -> ServiceNode {
         let plan = Arc::clone(&config.plan);
@@ -206,58 +211,6 @@ impl Node for ServiceNode {
     }
 
     const OWN_WORK: bool = true;
-    const TRANSPORT: Connections = Connections::PER_CALL;
-
-    fn connections(config: &NodePlan) -> Connections {
-        let parts = config.plan.parts_in_use();
-        let keeps_order = parts.iter().any(|part| part.keeps_order());
-        if parts.iter().any(|part| part.has_lasting_connections()) {
-            Connections { keeps_order, ..Connections::LASTING }
-        } else {
-            Connections { keeps_order, stays_down: true, ..Connections::PER_CALL }
-        }
-    }
-
-    fn user_nodes(config: &NodePlan) -> UserNodes {
-        UserNodes { count: config.plan.parts[0].count, location: config.plan.user_location }
-    }
-
-    fn locate_clients(config: &NodePlan, zones: &[Option<&str>]) {
-        config.plan.locate_clients(zones);
-    }
-
-    #[inline]
-    fn transit(config: &NodePlan, link: (Peer, Peer), message: &Message) -> Transit {
-        transit::of(&config.plan, link, message)
-    }
-
-    fn tcp(config: &NodePlan, link: (Peer, Peer), message: &Message) -> Option<Tcp> {
-        transit::tcp(&config.plan, link, message)
-    }
-
-    fn keeps_connection(&self, message: &Message) -> bool {
-        !self.has_abandoned(message)
-    }
-
-    fn on_connection_lost(&mut self, to: Peer, message: &Message) -> Option<DbTimer> {
-        let wake = self.lose_connection(to, message)?;
-        self.timers.at(Time::ZERO, wake);
-        Some(DbTimer::Own)
-    }
-
-    fn watches_machines(config: &NodePlan) -> bool {
-        config.plan.parts.iter().any(|part| part.endpoints.is_some() || part.fleet.is_some())
-    }
-
-    fn on_silence(
-        &mut self,
-        me: Peer,
-        now: Time,
-        silent: &[Peer],
-        stopped: &[Peer],
-    ) -> Option<(DbTimer, SimDuration)> {
-        self.watch_machines(me, now, silent, stopped).map(|at| (DbTimer::Own, at.since(now)))
-    }
 
     fn on_disconnect(&mut self, peer: Peer, ctx: &mut Ctx<'_>) {
         self.handle_event(ctx, |node, plan, part, ctx| {
@@ -359,6 +312,69 @@ impl Node for ServiceNode {
             }
         }
         self.caller.resets(plan, &plan.parts[usize::from(self.part)], send);
+    }
+}
+
+impl ServiceNode {
+    fn connections(config: &NodePlan) -> Connections {
+        let parts = config.plan.parts_in_use();
+        let keeps_order = parts.iter().any(|part| part.keeps_order());
+        if parts.iter().any(|part| part.has_lasting_connections()) {
+            Connections { keeps_order, ..Connections::LASTING }
+        } else {
+            Connections { keeps_order, stays_down: true, ..Connections::PER_CALL }
+        }
+    }
+
+    #[inline]
+    fn transit(config: &NodePlan, link: (Peer, Peer), message: &Message) -> Transit {
+        transit::of(&config.plan, link, message)
+    }
+
+    fn tcp(config: &NodePlan, link: (Peer, Peer), message: &Message) -> Option<Tcp> {
+        transit::tcp(&config.plan, link, message)
+    }
+
+    fn keeps_connection(&self, message: &Message) -> bool {
+        !self.has_abandoned(message)
+    }
+
+    fn on_connection_lost(&mut self, to: Peer, message: &Message) -> Option<DbTimer> {
+        let wake = self.lose_connection(to, message)?;
+        self.timers.at(Time::ZERO, wake);
+        Some(DbTimer::Own)
+    }
+
+    fn user_nodes(config: &NodePlan) -> UserNodes {
+        UserNodes { count: config.plan.parts[0].count, location: config.plan.user_location }
+    }
+
+    fn locate_clients(config: &NodePlan, zones: &[Option<&str>]) {
+        config.plan.locate_clients(zones);
+    }
+
+    fn watches_machines(config: &NodePlan) -> bool {
+        config.plan.parts.iter().any(|part| part.endpoints.is_some() || part.fleet.is_some())
+    }
+
+    fn on_silence(
+        &mut self,
+        me: Peer,
+        now: Time,
+        silent: &[Peer],
+        stopped: &[Peer],
+    ) -> Option<(DbTimer, SimDuration)> {
+        self.watch_machines(me, now, silent, stopped).map(|at| (DbTimer::Own, at.since(now)))
+    }
+
+    fn heap_bytes(&self) -> usize {
+        let own = match &self.role {
+            Role::Server(server) => server.heap_bytes(),
+            Role::Topic(topic) => topic.heap_bytes(),
+            _ => 0,
+        };
+        let guests = self.guests.as_ref().map_or(0, |guests| guests.host.heap_bytes());
+        own + guests + self.caller.heap_bytes() + size_of_val(self.pause_buffer.as_slice())
     }
 }
 

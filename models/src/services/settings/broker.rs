@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 use sim_core::nodes::node_enum::{count, join};
-use sim_core::{Describe, Node, Terminology};
+use sim_core::{ConfigError, Describe, Node, Terminology};
 
-use super::validation::{Refusal, refuse};
+use super::validation::refuse;
 use super::{Edge, Service, Subscription, TopicSpec};
 use crate::interface::capabilities::role_words_of;
 use crate::interface::{Model, Vocabulary};
@@ -46,7 +46,6 @@ macro_rules! settings {
         /// A message broker that carries a topic, with its settings.
         #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
         #[serde(deny_unknown_fields)]
-        #[non_exhaustive]
         pub enum Broker { $($(#[$doc])* $name(#[doc(hidden)] $model)),+ }
 
         /// The roles, marks and message kinds of each broker model.
@@ -83,7 +82,7 @@ pub(in crate::services) trait BrokerModel {
     fn retries_in_place(&self) -> bool;
     fn has_connections(&self) -> bool;
     fn partitions(&self) -> Option<u32>;
-    fn check(&self, layout: &Layout) -> Result<(), (String, String)>;
+    fn check(&self, layout: &Layout) -> Result<(), ConfigError>;
 }
 
 impl<H: Hosted> BrokerModel for H {
@@ -103,7 +102,7 @@ impl<H: Hosted> BrokerModel for H {
         self.partition_count()
     }
 
-    fn check(&self, layout: &Layout) -> Result<(), (String, String)> {
+    fn check(&self, layout: &Layout) -> Result<(), ConfigError> {
         self.check_hosted(layout)
     }
 }
@@ -140,7 +139,7 @@ impl TopicSpec {
 
 impl Service {
     /// Checks the settings that concern the broker of a topic, whose subscriptions are otherwise valid.
-    pub(in crate::services) fn check_broker(&self, name: &str, topic: &TopicSpec) -> Result<(), Refusal> {
+    pub(in crate::services) fn check_broker(&self, name: &str, topic: &TopicSpec) -> Result<(), ConfigError> {
         let path = format!("topics[\"{name}\"]");
         let Some(broker) = &topic.broker else {
             let reason = "counts brokers, so it requires `broker`, such as `broker: Kafka()`";
@@ -165,7 +164,9 @@ impl Service {
         let service = |index: usize| self.services.get(&topic.subscriptions[index].deliver.to);
         let layout = topic.layout(1, |index| service(index).map_or(0, |spec| spec.nodes()));
         let checked = broker.model().check(&layout);
-        checked.or_else(|(field, reason)| refuse(format!("{path}.broker.{}.{field}", broker.name()), reason))
+        checked.or_else(|ConfigError { path: field, message: reason }| {
+            refuse(format!("{path}.broker.{}.{field}", broker.name()), reason)
+        })
     }
 
     fn check_consumer(
@@ -173,7 +174,7 @@ impl Service {
         path: &str,
         subscription: &Subscription,
         broker: &Broker,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), ConfigError> {
         let deliver = &subscription.deliver;
         let Some(spec) = self.services.get(&deliver.to).filter(|spec| spec.proxy.is_none()) else {
             let reason = format!("a broker's consumers run in a service, and \"{}\" is not one", deliver.to);

@@ -167,7 +167,6 @@ pub struct ServiceSpec {
     /// Your own policy for the calls that pass `queue_capacity` and `shed`. It sets `admit`, and a `hint` for the caller.
     /// `squall explain inputs` lists what it can read. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[doc(hidden)]
     pub admit_by: Option<Box<CustomPolicy>>,
     /// What a worker does while its request waits for a downstream reply: block, or serve other requests. Default:
     /// `Held`.

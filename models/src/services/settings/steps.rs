@@ -19,7 +19,6 @@ pub(crate) type Routes = IndexMap<String, Vec<Step>>;
 /// A step of a service's work.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub enum Step {
     /// Work that occupies a worker for this long.
     Work(Distribution),
@@ -208,7 +207,6 @@ pub struct Edge {
     pub route: Option<String>,
     /// Resilience policies of the caller, outermost first; at most 30. Default: none.
     #[serde(default)]
-    #[doc(hidden)]
     pub policies: Vec<Layer>,
     /// Rules for the kinds of failure. Default: retries, breakers and ejection treat all kinds alike.
     #[serde(default, skip_serializing_if = "FailureRules::is_default")]
@@ -219,7 +217,6 @@ pub struct Edge {
     /// Your own algorithm of the balancer, which sets a `score` for each available instance. The lowest wins. `squall
     /// explain inputs` lists what it can read. Default: `balancer.algorithm`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[doc(hidden)]
     pub balance_by: Option<Box<CustomPolicy>>,
     /// Names under which this call shares its limiter, bulkhead, breaker, budget or balancer with the caller's other
     /// calls. Default: none, so it has its own.

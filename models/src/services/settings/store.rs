@@ -3,12 +3,13 @@
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 use sim_core::{
-    Call, ClockConfig, Describe, DiskConfig, Distribution, Node, ProcessorConfig, SimDuration, Terminology,
-    Value,
+    Call, ClockConfig, ConfigError, Describe, DiskConfig, Distribution, Node, ProcessorConfig, SimDuration,
+    Terminology, Value,
 };
 
 use super::{Cores, LeaseSpec};
 use crate::interface::capabilities::{Capabilities, role_words_of};
+use crate::interface::hooks::capabilities_of;
 use crate::interface::{Cluster, Model};
 use crate::stores::primary_backup::Reads;
 
@@ -90,7 +91,6 @@ macro_rules! settings {
         /// A database that services can call, with its settings.
         #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
         #[serde(deny_unknown_fields)]
-        #[non_exhaustive]
         pub enum Store { $($(#[$doc])* $name(#[doc(hidden)] $model)),+ }
 
         /// The terminologies of all databases.
@@ -100,7 +100,7 @@ macro_rules! settings {
 
         impl Store {
             pub(crate) fn capabilities(&self) -> Capabilities<'_> {
-                match self { $(Store::$name(model) => model.capabilities()),+ }
+                match self { $(Store::$name(model) => capabilities_of(model)),+ }
             }
 
             /// See [`Model::doubtful`].
@@ -126,8 +126,8 @@ macro_rules! settings {
                 match self { $(Store::$name(model) => model.offers(call)),+ }
             }
 
-            pub(crate) fn check(&self, cluster: &Cluster) -> Result<(), (String, String)> {
-                match self { $(Store::$name(model) => model.validate(cluster)),+ }
+            pub(crate) fn check(&self, cluster: &Cluster) -> Result<(), ConfigError> {
+                match self { $(Store::$name(model) => model.check_settings(cluster)),+ }
             }
         }
     };

@@ -2,12 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 use sim_core::policy::backoff::Backoff;
-use sim_core::{Describe, SimDuration};
+use sim_core::{ConfigError, Describe, SimDuration};
 
 use super::broker::Broker;
 use super::connections::ConnectionsByCallee;
 use super::price::DAY;
-use super::validation::{Refusal, refuse};
+use super::validation::refuse;
 use super::{Edge, Service};
 use crate::messaging::redelivery::Redelivery;
 
@@ -135,7 +135,7 @@ impl Subscription {
         self.blocking_retries.unwrap_or(self.concurrency == 1)
     }
 
-    fn check(&self, path: &str) -> Result<(), Refusal> {
+    fn check(&self, path: &str) -> Result<(), ConfigError> {
         if self.name.as_ref().is_some_and(String::is_empty) {
             return refuse(format!("{path}.name"), "must not be empty");
         }
@@ -155,7 +155,7 @@ impl Subscription {
     }
 
     /// Checks that time passes between the deliveries of a message that always fails.
-    fn check_time_passes(&self, path: &str) -> Result<(), Refusal> {
+    fn check_time_passes(&self, path: &str) -> Result<(), ConfigError> {
         let longest = match self.redelivery().backoff {
             Backoff::None => SimDuration::ZERO,
             Backoff::Exponential { base, cap, factor: Some(factor), .. } => {
@@ -192,7 +192,7 @@ impl Service {
     }
 
     /// Checks the topics and their subscriptions.
-    pub(super) fn check_topics(&self) -> Result<(), Refusal> {
+    pub(super) fn check_topics(&self) -> Result<(), ConfigError> {
         for (name, topic) in &self.topics {
             for (i, subscription) in topic.subscriptions.iter().enumerate() {
                 let path = format!("topics[\"{name}\"].subscriptions[{i}]");

@@ -1,11 +1,11 @@
 //! Settings of periodic jobs and distributed locks, and the validation of the steps that use stores and effects.
 
 use serde::{Deserialize, Serialize};
-use sim_core::{Describe, Ratio, SimDuration};
+use sim_core::{ConfigError, Describe, Ratio, SimDuration};
 
 use super::flow::yes;
 use super::validation::steps::check_rounds;
-use super::validation::{MIN_INTERVAL, Refusal, refuse};
+use super::validation::{MIN_INTERVAL, refuse};
 use super::{Edge, Service, ServiceSpec, Step, one};
 use crate::services::policy::Layer;
 
@@ -67,7 +67,7 @@ pub struct LeaseSpec {
 }
 
 impl LeaseSpec {
-    fn check(&self, path: &str) -> Result<(), Refusal> {
+    fn check(&self, path: &str) -> Result<(), ConfigError> {
         let ttl = self.ttl;
         if ttl < MIN_INTERVAL {
             return refuse(format!("{path}.ttl"), format!("at least {MIN_INTERVAL}"));
@@ -88,7 +88,7 @@ impl LeaseSpec {
 
 impl Service {
     /// Validates the periodic jobs and the distributed locks.
-    pub(in crate::services) fn check_transactions(&self) -> Result<(), Refusal> {
+    pub(in crate::services) fn check_transactions(&self) -> Result<(), ConfigError> {
         for (name, store) in &self.stores {
             if !store.locks.is_empty() && !store.model.has_compare_and_set() {
                 let reason = "this model has no compare-and-set; keep locks in a `Raft()` or `Replication()`";
@@ -106,7 +106,7 @@ impl Service {
         Ok(())
     }
 
-    fn check_job(&self, spec: &ServiceSpec, path: &str, job: &JobSpec) -> Result<(), Refusal> {
+    fn check_job(&self, spec: &ServiceSpec, path: &str, job: &JobSpec) -> Result<(), ConfigError> {
         if job.every < MIN_INTERVAL {
             return refuse(format!("{path}.every"), format!("at least {MIN_INTERVAL}"));
         }
@@ -147,7 +147,7 @@ impl Service {
         spec: &ServiceSpec,
         at: &str,
         step: &Step,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), ConfigError> {
         match step {
             Step::Apply { effect, .. } if effect.is_empty() => {
                 refuse(format!("{at}.effect"), "must not be empty")
@@ -184,7 +184,7 @@ impl Service {
         }
     }
 
-    fn check_outbox_edge(&self, spec: &ServiceSpec, path: &str, edge: &Edge) -> Result<(), Refusal> {
+    fn check_outbox_edge(&self, spec: &ServiceSpec, path: &str, edge: &Edge) -> Result<(), ConfigError> {
         self.check_is_store(path, edge)?;
         if edge.route.is_some() {
             return refuse(format!("{path}.route"), "an outbox has no routes; remove `route`");
@@ -193,7 +193,7 @@ impl Service {
     }
 
     /// Validates the call that takes a lock, and returns the lock.
-    fn check_lock(&self, spec: &ServiceSpec, path: &str, edge: &Edge) -> Result<&LeaseSpec, Refusal> {
+    fn check_lock(&self, spec: &ServiceSpec, path: &str, edge: &Edge) -> Result<&LeaseSpec, ConfigError> {
         self.check_is_store(path, edge)?;
         self.check_edge(path, &Edge { route: None, ..edge.clone() }, false, &spec.connections)?;
         check_is_required(path, edge)?;
@@ -212,7 +212,7 @@ impl Service {
         refuse(format!("{path}.route"), reason)
     }
 
-    fn check_is_store(&self, path: &str, edge: &Edge) -> Result<(), Refusal> {
+    fn check_is_store(&self, path: &str, edge: &Edge) -> Result<(), ConfigError> {
         if self.stores.contains_key(&edge.to) {
             return Ok(());
         }
@@ -249,7 +249,7 @@ impl Service {
 }
 
 /// Checks that the steps after a call run only if this very call has succeeded.
-fn check_is_required(path: &str, edge: &Edge) -> Result<(), Refusal> {
+fn check_is_required(path: &str, edge: &Edge) -> Result<(), ConfigError> {
     if is_required(edge) {
         return Ok(());
     }

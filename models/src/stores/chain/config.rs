@@ -1,7 +1,7 @@
 //! Settings of chain replication, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
-use sim_core::{Describe, SimDuration};
+use sim_core::{ConfigError, Describe, SimDuration};
 
 /// Chain replication. The head accepts updates, and each server forwards them to the next. The tail replies to clients
 /// and serves reads. The last node of the cluster is the master, which removes failed servers and adds replacements at
@@ -53,8 +53,8 @@ impl Chain {
     ///
     /// # Errors
     /// Returns the name of the invalid field and the reason.
-    pub fn check(&self, nodes: u32) -> Result<(), (String, String)> {
-        let fail = |field: &str, reason: String| Err((field.to_string(), reason));
+    pub fn check(&self, nodes: u32) -> Result<(), ConfigError> {
+        let fail = |field: &str, reason: String| Err(ConfigError::new(field, reason));
         let servers = nodes.saturating_sub(1);
         if !(1..=servers).contains(&self.length) {
             let reason = format!(

@@ -20,13 +20,12 @@ mod view;
 
 use std::sync::Arc;
 
-use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology};
+use sim_core::{Call, ConfigError, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology};
 
 use super::copies::show_copies;
 use crate::interface::capabilities::{Capabilities, Sizing};
-use crate::interface::{
-    Cluster, Contents, Knob, Model, NodeCount, NodeState, StateView, Vocabulary, built_in_model,
-};
+use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::{Cluster, Contents, Knob, Model, NodeCount, NodeState, StateView, Vocabulary};
 pub use config::Chain;
 pub use master::Master;
 pub use message::{Message, Timer};
@@ -58,16 +57,19 @@ impl Model for Chain {
         marks: &["disk failed", "log refused", "log rewound", "server added", "server removed"],
         messages: <Member as Node>::MESSAGE_KINDS,
     });
+    const HOOKS: Hooks<Self> = Hooks {
+        node_count: Some(NodeCount::SERVERS),
+        capabilities: Self::capabilities,
+        ..built_in_hooks!(Chain)
+    };
 
-    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)
     }
 
     fn offers(&self, call: &Call) -> bool {
         crate::kit::KvStore::offers(call)
     }
-
-    const NODE_COUNT: Option<NodeCount> = Some(NodeCount::SERVERS);
 
     /// `stores/knobs.rs` says which settings are left out, and why.
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
@@ -126,9 +128,9 @@ impl Model for Chain {
             NodeState::Down(_, disk) => out.stored(view::on_disk(disk)),
         }
     }
+}
 
-    built_in_model!();
-
+impl Chain {
     fn capabilities(&self) -> Capabilities<'_> {
         Capabilities { sizing: Some(self), ..Capabilities::default() }
     }

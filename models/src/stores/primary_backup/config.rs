@@ -1,7 +1,7 @@
 //! Settings of a primary and its replicas, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
-use sim_core::{Describe, SimDuration};
+use sim_core::{ConfigError, Describe, SimDuration};
 
 /// A primary-replica database: the primary accepts writes, and replicas copy its log. As with Patroni, the primary
 /// holds a leased lock, and a replica takes over when the lease expires. The last node of the cluster is the lock
@@ -185,7 +185,6 @@ impl Commit {
     /// Returns how many databases' log positions a failover candidate needs, including its own. In any group of that
     /// size, at least one database has every confirmed write.
     #[must_use]
-    #[doc(hidden)]
     pub fn election_quorum(self, databases: u32) -> u32 {
         match self.replicas() {
             0 => 1,
@@ -202,8 +201,8 @@ impl Replication {
     ///
     /// # Errors
     /// Returns the invalid field and the reason.
-    pub fn check(&self, nodes: u32) -> Result<(), (String, String)> {
-        let fail = |field: &str, reason: String| Err((field.to_string(), reason));
+    pub fn check(&self, nodes: u32) -> Result<(), ConfigError> {
+        let fail = |field: &str, reason: String| Err(ConfigError::new(field, reason));
         if self.sentinels > nodes {
             let (max, found) = (nodes.saturating_sub(2), self.sentinels);
             let reason = format!("0 to {max}, the nodes besides a primary and a replica, found {found}");
@@ -258,8 +257,8 @@ impl Replication {
         self.check_lease()
     }
 
-    fn check_lease(&self) -> Result<(), (String, String)> {
-        let fail = |field: &str, reason: String| Err((field.to_string(), reason));
+    fn check_lease(&self) -> Result<(), ConfigError> {
+        let fail = |field: &str, reason: String| Err(ConfigError::new(field, reason));
         for (field, length) in [("loop_wait", self.loop_wait), ("retry_timeout", self.retry_timeout)] {
             if length < MIN_INTERVAL {
                 return fail(field, format!("{MIN_INTERVAL} at least, found {length}"));

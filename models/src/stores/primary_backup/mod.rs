@@ -30,13 +30,12 @@ mod view;
 
 use std::sync::Arc;
 
-use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology, Time};
+use sim_core::{Call, ConfigError, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology, Time};
 
 use crate::interface::capabilities::{Capabilities, FaultWarnings, Sizing};
+use crate::interface::hooks::{Hooks, built_in_hooks};
 use crate::interface::surviving_writes::SurvivingWrites;
-use crate::interface::{
-    Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary, built_in_model,
-};
+use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary};
 use crate::kit::lease::{GrantConfig, Rule, Service};
 use crate::stores::knobs::SOONER;
 pub use config::{Commit, Confirm, Fencing, Reads, Replication, WaitPoint};
@@ -102,16 +101,19 @@ impl Model for Replication {
     });
 
     const REPLICATED: bool = true;
+    const HOOKS: Hooks<Self> = Hooks {
+        node_count: Some(NodeCount::DATABASES),
+        capabilities: Self::capabilities,
+        ..built_in_hooks!(Replication)
+    };
 
-    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)
     }
 
     fn offers(&self, call: &Call) -> bool {
         crate::kit::KvStore::offers(call)
     }
-
-    const NODE_COUNT: Option<NodeCount> = Some(NodeCount::DATABASES);
 
     /// `stores/knobs.rs` says which settings are left out, and why.
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
@@ -178,9 +180,9 @@ impl Model for Replication {
             NodeState::Down(_, disk) => out.stored(view::on_disk(disk)),
         }
     }
+}
 
-    built_in_model!();
-
+impl Replication {
     fn capabilities(&self) -> Capabilities<'_> {
         Capabilities { sizing: Some(self), faults: Some(self), ..Capabilities::default() }
     }

@@ -1,7 +1,7 @@
 //! Settings of a quorum system in scenario files, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
-use sim_core::{ConsistencyLevel, Describe, SimDuration};
+use sim_core::{ConfigError, ConsistencyLevel, Describe, SimDuration};
 
 use super::versions::Versions;
 use crate::kit::detector::Detector;
@@ -262,10 +262,8 @@ fn patience() -> SimDuration {
 /// Lower bound on intervals and timeouts. It limits the message rate.
 const MIN_INTERVAL: SimDuration = SimDuration::us(10);
 
-type FieldError = (String, String);
-
-fn fail<T>(field: &str, reason: impl Into<String>) -> Result<T, FieldError> {
-    Err((field.to_string(), reason.into()))
+fn fail<T>(field: &str, reason: impl Into<String>) -> Result<T, ConfigError> {
+    Err(ConfigError::new(field, reason))
 }
 
 impl Quorum {
@@ -301,7 +299,7 @@ impl Quorum {
     ///
     /// # Errors
     /// Returns the invalid field and the reason.
-    pub fn check(&self, nodes: u32, regions: u32, perfect_clocks: bool) -> Result<(), (String, String)> {
+    pub fn check(&self, nodes: u32, regions: u32, perfect_clocks: bool) -> Result<(), ConfigError> {
         let members = self.members.unwrap_or(nodes);
         if members == 0 || members > nodes {
             return fail("members", format!("1 to {nodes}, the number of nodes, found {members}"));
@@ -310,7 +308,7 @@ impl Quorum {
             return fail("n", format!("1 to {members}, the number of nodes on the ring, found {}", self.n));
         }
         for (field, level) in [("r", self.r), ("w", self.w)] {
-            self.check_level(level, regions).map_err(|reason| (field.to_string(), reason))?;
+            self.check_level(level, regions).map_err(|reason| ConfigError::new(field, reason))?;
         }
         if self.probe == Probe::Anyone && !perfect_clocks {
             return fail(
@@ -371,7 +369,7 @@ impl Quorum {
         }
     }
 
-    fn check_liveness(&self) -> Result<(), FieldError> {
+    fn check_liveness(&self) -> Result<(), ConfigError> {
         let Some(liveness) = &self.liveness else { return Ok(()) };
         if liveness.interval < MIN_INTERVAL {
             return fail("liveness.interval", format!("{MIN_INTERVAL} at least"));
@@ -381,11 +379,11 @@ impl Quorum {
         {
             return fail("liveness.detector.Timeout", "must be longer than the time between heartbeats");
         }
-        let under = |(path, reason)| (format!("liveness.detector.{path}"), reason);
+        let under = |error: ConfigError| error.within("liveness.detector");
         liveness.detector.validate(liveness.interval).map_err(under)
     }
 
-    fn check_admin(&self, nodes: u32, members: u32) -> Result<(), FieldError> {
+    fn check_admin(&self, nodes: u32, members: u32) -> Result<(), ConfigError> {
         let mut on_ring: Vec<u32> = (0..members).collect();
         let mut removed: Vec<u32> = Vec::new();
         for (i, command) in self.admin.iter().enumerate() {

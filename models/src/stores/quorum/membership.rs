@@ -4,7 +4,7 @@
 //! streamed to the new replicas. Next, reads switch to the new replicas; writes still need both sets, because some
 //! coordinators may still read from the old replicas. Finally the old replicas are dropped.
 
-use sim_core::{ConsistencyLevel, Peer};
+use sim_core::{ConfigError, ConsistencyLevel, Peer};
 
 use super::config::{Action, Quorum};
 use super::message::Epoch;
@@ -63,7 +63,7 @@ impl QuorumConfig {
     }
 
     /// Checks that each region has at least `per_region` nodes on the ring, before and after each change.
-    pub(super) fn check_regions(&self) -> Result<(), (String, String)> {
+    pub(super) fn check_regions(&self) -> Result<(), ConfigError> {
         let Some(each) = self.quorum.per_region else { return Ok(()) };
         let regions = self.regions.iter().copied().max().unwrap_or_default();
         for (changes, ring) in self.rings.iter().enumerate() {
@@ -78,7 +78,7 @@ impl QuorumConfig {
                     let reason = format!(
                         "{each} replicas in each region, but {one} has too few nodes on the ring: {there}{when}"
                     );
-                    return Err(("per_region".to_string(), reason));
+                    return Err(ConfigError::new("per_region", reason));
                 }
             }
         }

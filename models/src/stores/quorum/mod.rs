@@ -40,9 +40,12 @@ pub(crate) mod versions;
 
 use std::sync::Arc;
 
-use sim_core::{Call, ConsistencyLevel, Key, Node, NodeGroup, Peer, SimDuration, Terminology, Time};
+use sim_core::{
+    Call, ConfigError, ConsistencyLevel, Key, Node, NodeGroup, Peer, SimDuration, Terminology, Time,
+};
 
-use crate::interface::{Cluster, Knob, Model, NodeState, Replicas, StateView, Vocabulary, built_in_model};
+use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::{Cluster, Knob, Model, NodeState, Replicas, StateView, Vocabulary};
 
 pub use config::{
     Action, Admin, AntiEntropy, Contact, Context, Liveness, Persistence, Probe, Quorum, Reads, Sloppy,
@@ -106,10 +109,11 @@ impl Model for Quorum {
 
     const LEVELS: bool = true;
     const REPLICATED: bool = true;
+    const HOOKS: Hooks<Self> = built_in_hooks!(Quorum);
 
-    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         if let config::Placement::Copysets { scatter: scatter @ 10_001.. } = self.placement {
-            return Err(("placement".into(), format!("scatter: at most 10000, found {scatter}")));
+            return Err(ConfigError::new("placement", format!("scatter: at most 10000, found {scatter}")));
         }
         let perfect_clocks = cluster.clock.offset == SimDuration::ZERO && cluster.clock.drift_ppm == 0.0;
         let (numbers, count) = regions(cluster);
@@ -208,6 +212,4 @@ impl Model for Quorum {
             held.chain(hints).collect::<Vec<_>>().join("\n")
         });
     }
-
-    built_in_model!();
 }

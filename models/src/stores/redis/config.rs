@@ -1,7 +1,7 @@
 //! The settings of `sentinel.conf` and `redis.conf`, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
-use sim_core::{Describe, Peer, SimDuration};
+use sim_core::{ConfigError, Describe, Peer, SimDuration};
 
 /// Redis 7.0.15 with Sentinel: a primary, asynchronous replicas, and sentinels that replace a primary that is down.
 ///
@@ -126,13 +126,13 @@ impl Default for Sentinel {
 
 impl Sentinel {
     /// Checks the settings against the number of nodes. Returns the invalid field and the reason.
-    pub(super) fn check(&self, nodes: u32) -> Result<(), (String, String)> {
+    pub(super) fn check(&self, nodes: u32) -> Result<(), ConfigError> {
         let within = |field: &str, found: u32, (min, max): (u32, u32), limit: &str| {
             if (min..=max).contains(&found) {
                 return Ok(());
             }
             let range = if max == u32::MAX { format!("{min} at least") } else { format!("{min} to {max}") };
-            Err((field.to_string(), format!("{range}{limit}, found {found}")))
+            Err(ConfigError::new(field, format!("{range}{limit}, found {found}")))
         };
         within("sentinels", self.sentinels, (1, MAX_SENTINELS), "")?;
         within("cluster.nodes", nodes, (self.sentinels + 1, u32::MAX), ": a primary and the sentinels")?;

@@ -19,18 +19,18 @@ mod tcp;
 
 use std::sync::Arc;
 
+use sim_core::nodes;
 use sim_core::nodes::Connections;
 use sim_core::{
-    Call, EpochName, Node, NodeGroup, PayloadItem, Peer, Request, RoleClass, SimDuration, SyncId, SyncResult,
-    Terminology, Time,
+    Call, ConfigError, EpochName, Node, NodeGroup, PayloadItem, Peer, Request, RoleClass, SimDuration,
+    SyncId, SyncResult, Terminology, Time,
 };
 
 use super::copies::{compare_copies, show_copies};
 use crate::interface::capabilities::{Capabilities, RoleWords, Sizing, own_names};
+use crate::interface::hooks::{Hooks, built_in_hooks};
 use crate::interface::surviving_writes::SurvivingWrites;
-use crate::interface::{
-    Cluster, Delays, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary, built_in_model,
-};
+use crate::interface::{Cluster, Delays, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary};
 use crate::kit::KvStore;
 use crate::kit::replicated_log::Position;
 use config::NodeConfig;
@@ -59,7 +59,7 @@ impl Node for Member {
     type Timer = Timer;
 
     const MESSAGE_KINDS: &'static [&'static str] = Message::KINDS;
-    const TRANSPORT: Connections = Connections::LASTING;
+    const HOOKS: nodes::hooks::Hooks<Self> = nodes::hooks::Hooks::over(Connections::LASTING);
 
     fn boot(config: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Member {
         if config.is_server(ctx.me()) {
@@ -168,8 +168,13 @@ impl Model for Sentinel {
     });
 
     const REPLICATED: bool = true;
+    const HOOKS: Hooks<Self> = Hooks {
+        node_count: Some(NodeCount::SERVERS),
+        capabilities: Self::capabilities,
+        ..built_in_hooks!(Sentinel)
+    };
 
-    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)
     }
 
@@ -188,8 +193,6 @@ impl Model for Sentinel {
     fn offers(&self, call: &Call) -> bool {
         KvStore::offers(call)
     }
-
-    const NODE_COUNT: Option<NodeCount> = Some(NodeCount::SERVERS);
 
     /// `stores/knobs.rs` says which settings are left out, and why.
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
@@ -266,9 +269,9 @@ impl Model for Sentinel {
             NodeState::Down(..) => {}
         }
     }
+}
 
-    built_in_model!();
-
+impl Sentinel {
     fn capabilities(&self) -> Capabilities<'_> {
         Capabilities { sizing: Some(self), roles: Some(self), ..Capabilities::default() }
     }

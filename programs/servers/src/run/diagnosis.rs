@@ -2,12 +2,12 @@
 
 use std::io;
 
+use programs::diagnosis::CRASH;
 use programs::secrets;
 use programs::signs::report_of;
 use programs::state::Breach;
 use sim_core::{Peer, Time, Violation};
 use supervisor::End;
-use programs::diagnosis::CRASH;
 
 use super::process::{Supervised, shown};
 use super::remedies;

@@ -25,6 +25,7 @@ use std::time::Duration;
 
 use models::interface::StateView;
 use programs::secrets;
+use sim_core::nodes::hooks::Hooks;
 use sim_core::records::Unready;
 use sim_core::{Context, Node, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time, Violation};
 use supervisor::{Clocks, Machine, SyncOutcome, Ticket};
@@ -242,7 +243,12 @@ impl Node for Host {
     type Timer = ();
 
     const MESSAGE_KINDS: &'static [&'static str] = Packet::KINDS;
-    const HAS_MACHINE: bool = true;
+    const HOOKS: Hooks<Self> = Hooks {
+        has_machine: true,
+        managed_nodes: Self::managed_nodes,
+        on_delegated_fault: Self::on_delegated_fault,
+        ..Hooks::NONE
+    };
 
     fn boot(session: &Arc<Session>, ctx: Ctx<'_, '_>) -> Host {
         let named = |diagnosis: Diagnosis, index: usize| match session.plan() {
@@ -257,10 +263,6 @@ impl Node for Host {
         };
         host.handle(ctx, |_, _| Ok(()));
         host
-    }
-
-    fn managed_nodes(session: &Arc<Session>) -> u32 {
-        session.spared_nodes()
     }
 
     fn on_message(&mut self, _: Peer, message: Message, ctx: Ctx<'_, '_>) {
@@ -311,11 +313,6 @@ impl Node for Host {
         });
     }
 
-    fn on_delegated_fault(&mut self) -> Option<()> {
-        self.state.as_mut().ok()?.armed = None;
-        Some(())
-    }
-
     fn on_stop(&mut self, ctx: Ctx<'_, '_>) -> Option<SimDuration> {
         let grace = self.state.as_ref().ok()?.site.session.settings.limits.stop;
         self.handle(ctx, |running, ctx| {
@@ -352,6 +349,17 @@ impl Node for Host {
 
     fn message_kind(message: &Message) -> &'static str {
         message.packet.kind()
+    }
+}
+
+impl Host {
+    fn managed_nodes(session: &Arc<Session>) -> u32 {
+        session.spared_nodes()
+    }
+
+    fn on_delegated_fault(&mut self) -> Option<()> {
+        self.state.as_mut().ok()?.armed = None;
+        Some(())
     }
 }
 

@@ -37,14 +37,14 @@ impl RefUnwindSafe for ModelSpec {}
 pub trait AnyModel: Any + fmt::Debug + Send + Sync + erased_serde::Serialize {
     /// Returns the model's associated constants.
     fn constants(&self) -> ModelConstants;
-    /// See [`Model::validate`].
-    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)>;
-    /// See [`Model::validate_network`].
-    fn validate_network(&self, network: &NetworkConfig) -> Result<(), (String, String)>;
-    /// See [`Model::validate_clients`].
-    fn validate_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)>;
+    /// See [`Model::check_settings`].
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError>;
+    /// See the hook `check_network`.
+    fn validate_network(&self, network: &NetworkConfig) -> Result<(), ConfigError>;
+    /// See the capability `ClientRules`.
+    fn validate_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), ConfigError>;
     /// See [`Model::validate_versions`].
-    fn validate_versions(&self) -> Result<(), (String, String)>;
+    fn validate_versions(&self) -> Result<(), ConfigError>;
     /// See [`Model::validate_level`].
     fn validate_level(&self, cluster: &Cluster, level: ConsistencyLevel) -> Result<(), String>;
     /// See [`Model::knobs`].
@@ -53,11 +53,11 @@ pub trait AnyModel: Any + fmt::Debug + Send + Sync + erased_serde::Serialize {
     fn offers(&self, call: &Call) -> bool;
     /// See [`Model::doubtful`].
     fn doubtful(&self) -> Option<(&'static str, String)>;
-    /// See [`Model::doubtful_fault`].
+    /// See the capability `FaultWarnings`.
     fn doubtful_fault(&self, cluster: &Cluster, fault: &sim_core::faults::Fault) -> Option<String>;
     /// See [`Model::has_planned_stops`].
     fn has_planned_stops(&self) -> bool;
-    /// See `Model::capabilities`.
+    /// See the hook `capabilities`.
     fn capabilities(&self) -> Capabilities<'_>;
     /// Returns whether the model has a `DeadlockProbe`.
     fn may_deadlock(&self) -> bool;
@@ -81,7 +81,7 @@ pub trait AnyModel: Any + fmt::Debug + Send + Sync + erased_serde::Serialize {
     fn terminology(&self) -> Terminology;
     /// See [`Model::methods`].
     fn methods(&self) -> MethodNames;
-    /// See [`Model::runnable`].
+    /// See the hook `runnable`.
     fn runnable(&self) -> &dyn Runnable;
 }
 

@@ -224,8 +224,8 @@ fn model<M: Model>() -> (Entry, Reader<ModelSpec>) {
     let entry = Entry {
         name: M::NAME,
         summary: M::SUMMARY,
-        shape: if M::NODE_COUNT.is_some() { Shape::Named(with_node_count::<M>) } else { M::SHAPE },
-        node_count: M::NODE_COUNT,
+        shape: if M::HOOKS.node_count.is_some() { Shape::Named(with_node_count::<M>) } else { M::SHAPE },
+        node_count: M::HOOKS.node_count,
         settings,
         words,
         terminology: M::terminology,
@@ -240,7 +240,7 @@ fn with_node_count<M: Model>() -> Description {
     let field =
         |count: NodeCount| Member { has_default: true, ..Member::new(count.name, count.text, u32::SHAPE) };
     description.members =
-        M::NODE_COUNT.map(field).into_iter().chain(description.members.iter().copied()).collect();
+        M::HOOKS.node_count.map(field).into_iter().chain(description.members.iter().copied()).collect();
     description
 }
 

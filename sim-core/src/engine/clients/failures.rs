@@ -3,10 +3,9 @@
 //! A [`Reply`] does not tell all kinds apart: a refused connection, an overload and an error are all `Rejected`. So the
 //! kind travels beside the reply. It is not part of the fingerprint.
 
-use crate::engine::nodes::dispatch::EngineNode;
-use crate::engine::{Core, World};
+use crate::engine::Core;
 use crate::nodes::Reply;
-use crate::policy::failures::{FailureKind, FailureRules};
+use crate::policy::failures::FailureKind;
 use crate::records::history::Reason;
 
 /// A failed attempt, as the client sees it.
@@ -33,14 +32,6 @@ impl Failure {
             _ => (FailureKind::Overloaded, Reason::Rejected),
         };
         Failure { kind: stated.unwrap_or(usual), reason }
-    }
-}
-
-impl<N: EngineNode> World<N> {
-    /// Sets the rules for the kinds of failure of the client group with index `group`. Call it before the run.
-    /// `FailureRules::validate_for_clients` finds rules that have no effect.
-    pub fn set_failure_rules(&mut self, group: usize, rules: &FailureRules) {
-        self.core.clients.set_rules(group, rules);
     }
 }
 

@@ -68,13 +68,11 @@ impl Hash for SplitU64 {
 
 impl<N: EngineNode> World<N> {
     /// Passes every operation of the clients through `refiner`. Call it before the run.
-    #[doc(hidden)]
     pub fn set_refiner(&mut self, refiner: Box<dyn crate::clients::Refiner>) {
         self.core.clients.refiner = Some(refiner);
     }
 
     /// Sets the treatment of replies with long lists. Call it before the run.
-    #[doc(hidden)]
     pub fn set_long_lists(&mut self, long_lists: crate::records::shared_list::LongLists) {
         self.core.long_lists = long_lists;
     }

@@ -48,7 +48,6 @@ impl AnyNode {
 
 impl AnyTimer {
     /// Downcasts to a node's own type of timer.
-    #[doc(hidden)]
     #[must_use]
     pub fn get<T: 'static>(&self) -> Option<&T> {
         (*self.0).as_any().downcast_ref()
@@ -57,7 +56,6 @@ impl AnyTimer {
 
 impl AnyMessage {
     /// Downcasts to a node's own type of message.
-    #[doc(hidden)]
     #[must_use]
     pub fn get<M: 'static>(&self) -> Option<&M> {
         self.0.as_any().downcast_ref()
@@ -216,13 +214,13 @@ impl<N: Node + 'static> DynConfig for TypedConfig<N> {
         N::manner(&self.0)
     }
     fn locate_clients(&self, zones: &[Option<&str>]) {
-        N::locate_clients(&self.0, zones);
+        (N::HOOKS.locate_clients)(&self.0, zones);
     }
     fn transit(&self, link: (Peer, Peer), message: &AnyMessage) -> Transit {
-        N::transit(&self.0, link, message.0.as_any().downcast_ref().expect(ONE_TYPE))
+        (const { N::HOOKS.transit })(&self.0, link, message.0.as_any().downcast_ref().expect(ONE_TYPE))
     }
     fn tcp(&self, link: (Peer, Peer), message: &AnyMessage) -> Option<Tcp> {
-        N::tcp(&self.0, link, message.get()?)
+        (N::HOOKS.tcp)(&self.0, link, message.get()?)
     }
     fn boot(&self, ctx: &mut AnyContext<'_>) -> AnyNode {
         let mut effects = Vec::new();
@@ -283,17 +281,17 @@ impl<N: Node + 'static> DynRunningNode for RunningNode<N> {
         silent: &[Peer],
         stopped: &[Peer],
     ) -> Option<(AnyTimer, SimDuration)> {
-        let (timer, after) = self.node.on_silence(me, now, silent, stopped)?;
+        let (timer, after) = (N::HOOKS.on_silence)(&mut self.node, me, now, silent, stopped)?;
         Some((AnyTimer(Rc::new(timer)), after))
     }
     fn delegated_fault(&mut self) -> Option<AnyTimer> {
-        Some(AnyTimer(Rc::new(self.node.on_delegated_fault()?)))
+        Some(AnyTimer(Rc::new((N::HOOKS.on_delegated_fault)(&mut self.node)?)))
     }
     fn keeps_connection(&self, message: &AnyMessage) -> bool {
-        message.get().is_none_or(|message| self.node.keeps_connection(message))
+        message.get().is_none_or(|message| (N::HOOKS.keeps_connection)(&self.node, message))
     }
     fn lose_connection(&mut self, to: Peer, message: &AnyMessage) -> Option<AnyTimer> {
-        Some(AnyTimer(Rc::new(self.node.on_connection_lost(to, message.get()?)?)))
+        Some(AnyTimer(Rc::new((N::HOOKS.on_connection_lost)(&mut self.node, to, message.get()?)?)))
     }
     fn reset(&self, send: &mut dyn FnMut(Peer, AnyMessage)) {
         self.node.resets(&mut |to, message| send(to, erase::<N>(message)));
@@ -302,7 +300,7 @@ impl<N: Node + 'static> DynRunningNode for RunningNode<N> {
         Node::progress(&self.node)
     }
     fn queued_bytes(&self) -> usize {
-        Node::heap_bytes(&self.node)
+        (N::HOOKS.heap_bytes)(&self.node)
     }
     fn node(&self) -> &dyn Any {
         &self.node

@@ -61,11 +61,11 @@ pub trait EngineNode: Sized {
         let _ = ctx;
         None
     }
-    /// See [`Node::heap_bytes`].
+    /// See `Hooks::heap_bytes`.
     fn queued_bytes(&self) -> usize {
         0
     }
-    /// See [`Node::on_silence`].
+    /// See `Hooks::on_silence`.
     fn silence(
         &mut self,
         me: Peer,
@@ -76,30 +76,30 @@ pub trait EngineNode: Sized {
         let _ = (me, now, silent, stopped);
         None
     }
-    /// See [`Node::on_delegated_fault`].
+    /// See `Hooks::on_delegated_fault`.
     fn delegated_fault(&mut self) -> Option<Self::Timer> {
         None
     }
-    /// See [`Node::locate_clients`].
+    /// See `Hooks::locate_clients`.
     fn note_client_zones(config: &Self::Config, zones: &[Option<&str>]) {
         let _ = (config, zones);
     }
-    /// See [`Node::transit`].
+    /// See `Hooks::transit`.
     fn way(config: &Self::Config, link: (Peer, Peer), message: &Self::Message) -> Transit {
         let _ = (config, link, message);
         Transit::default()
     }
-    /// See [`Node::tcp`].
+    /// See `Hooks::tcp`.
     fn tcp_of(config: &Self::Config, link: (Peer, Peer), message: &Self::Message) -> Option<Tcp> {
         let _ = (config, link, message);
         None
     }
-    /// See [`Node::keeps_connection`].
+    /// See `Hooks::keeps_connection`.
     fn has_connection_of(&self, message: &Self::Message) -> bool {
         let _ = message;
         true
     }
-    /// See [`Node::on_connection_lost`].
+    /// See `Hooks::on_connection_lost`.
     fn lose_connection(&mut self, to: Peer, message: &Self::Message) -> Option<Self::Timer> {
         let _ = (to, message);
         None
@@ -166,23 +166,23 @@ pub struct NodeTraits {
     pub connected: bool,
     /// See [`Node::first_contact`].
     pub(crate) first_contact: u32,
-    /// See [`Node::managed_nodes`].
+    /// See `Hooks::managed_nodes`.
     pub(crate) managed_nodes: u32,
-    /// See [`Node::lasting_nodes`].
+    /// See `Hooks::lasting_nodes`.
     pub(crate) lasting_nodes: u32,
-    /// See [`Node::user_nodes`].
+    /// See `Hooks::user_nodes`.
     pub(crate) users: UserNodes,
-    /// Whether the engine asks for [`Node::transit`].
+    /// Whether the engine asks for `Hooks::transit`.
     pub(crate) has_transit: bool,
     /// See [`Node::CONNECTIONS`].
     pub(crate) connections: bool,
     /// Whether a node without a planned stop stays down for the duration of a `Restart`.
     pub(crate) stays_down: bool,
-    /// See [`Node::watches_machines`].
+    /// See `Hooks::watches_machines`.
     pub(crate) watches_machines: bool,
-    /// See [`Node::HAS_MACHINE`].
+    /// See `Hooks::has_machine`.
     pub(crate) has_machine: bool,
-    /// See [`Node::DELAYS_LOOPBACK`].
+    /// See `Hooks::delays_loopback`.
     pub(crate) delays_loopback: bool,
     /// See [`Node::ONE_TOKEN`].
     pub(crate) one_token: bool,
@@ -197,22 +197,22 @@ impl<N: Node> EngineNode for N {
 
     fn manner(config: &Self::Config) -> NodeTraits {
         let Connections { drops_duplicates, reports_resets, stays_down, keeps_order } =
-            N::connections(config);
+            (N::HOOKS.connections)(config);
         NodeTraits {
             message_kinds: N::MESSAGE_KINDS,
             words: N::WORDS,
             own_work: N::OWN_WORK,
             connected: drops_duplicates,
             first_contact: N::first_contact(config),
-            managed_nodes: N::managed_nodes(config),
-            lasting_nodes: N::lasting_nodes(config),
-            users: N::user_nodes(config),
+            managed_nodes: (N::HOOKS.managed_nodes)(config),
+            lasting_nodes: (N::HOOKS.lasting_nodes)(config),
+            users: (N::HOOKS.user_nodes)(config),
             has_transit: keeps_order,
             connections: reports_resets,
             stays_down: stays_down || reports_resets,
-            watches_machines: N::watches_machines(config),
-            has_machine: N::HAS_MACHINE,
-            delays_loopback: N::DELAYS_LOOPBACK,
+            watches_machines: (N::HOOKS.watches_machines)(config),
+            has_machine: N::HOOKS.has_machine,
+            delays_loopback: N::HOOKS.delays_loopback,
             one_token: N::ONE_TOKEN,
             sizes: TypeSizes::of::<N>(),
         }
@@ -264,7 +264,7 @@ impl<N: Node> EngineNode for N {
         self.on_stop(ctx)
     }
     fn queued_bytes(&self) -> usize {
-        self.heap_bytes()
+        (N::HOOKS.heap_bytes)(self)
     }
     fn silence(
         &mut self,
@@ -273,27 +273,27 @@ impl<N: Node> EngineNode for N {
         silent: &[Peer],
         stopped: &[Peer],
     ) -> Option<(Self::Timer, SimDuration)> {
-        self.on_silence(me, now, silent, stopped)
+        (N::HOOKS.on_silence)(self, me, now, silent, stopped)
     }
     fn delegated_fault(&mut self) -> Option<Self::Timer> {
-        self.on_delegated_fault()
+        (N::HOOKS.on_delegated_fault)(self)
     }
     fn note_client_zones(config: &Self::Config, zones: &[Option<&str>]) {
-        N::locate_clients(config, zones);
+        (N::HOOKS.locate_clients)(config, zones);
     }
     #[inline(always)]
     fn way(config: &Self::Config, link: (Peer, Peer), message: &Self::Message) -> Transit {
-        N::transit(config, link, message)
+        (const { N::HOOKS.transit })(config, link, message)
     }
     #[inline]
     fn tcp_of(config: &Self::Config, link: (Peer, Peer), message: &Self::Message) -> Option<Tcp> {
-        N::tcp(config, link, message)
+        (N::HOOKS.tcp)(config, link, message)
     }
     fn has_connection_of(&self, message: &Self::Message) -> bool {
-        Node::keeps_connection(self, message)
+        (N::HOOKS.keeps_connection)(self, message)
     }
     fn lose_connection(&mut self, to: Peer, message: &Self::Message) -> Option<Self::Timer> {
-        Node::on_connection_lost(self, to, message)
+        (N::HOOKS.on_connection_lost)(self, to, message)
     }
     fn reset(&self, send: &mut dyn FnMut(Peer, Self::Message)) {
         self.resets(send);

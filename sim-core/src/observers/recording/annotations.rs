@@ -77,7 +77,6 @@ impl Annotations {
     }
 
     /// Adds the arrival rate of a group of clients, which the player can change with the `--set` path `path`.
-    #[doc(hidden)]
     pub fn add_rate(&mut self, path: String, rate: Rate) {
         self.rates.push((path, rate.get().to_string()));
     }

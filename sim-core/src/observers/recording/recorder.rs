@@ -74,14 +74,12 @@ impl<L> Recorder<L> {
     }
 
     /// Lets the run go on after the recording has reached its limit of events.
-    #[doc(hidden)]
     pub fn let_run_continue(&mut self) {
         self.stops_run = false;
     }
 
     /// Begins the recording with the last state of `node`, which crashes between `since` and the start of the range.
     /// Some node must take a step between `since` and the crash.
-    #[doc(hidden)]
     pub fn keep_last_state(&mut self, node: Peer, since: Time) {
         self.crashed.insert(node, (since, None));
     }
@@ -216,7 +214,6 @@ impl<L> Recorder<L> {
 
 impl Recorder<&dyn Fn(&AnyNode, &mut StateSnapshot)> {
     /// Returns the recorder as an observer whose code is compiled in this crate, not in the caller's.
-    #[doc(hidden)]
     #[inline(never)]
     pub fn erased(&mut self) -> &mut dyn DynObserver<AnyNode> {
         self

@@ -33,7 +33,6 @@ impl Used {
 
 impl Recording {
     /// Returns whether this recording, which must begin with the run, lasts long enough for a window of `range`.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_window(&self, range: RecordingRange) -> bool {
         let times = || running_sums(self.events.at.iter().copied());
@@ -42,7 +41,6 @@ impl Recording {
 
     /// Returns the events and states that a recorder of `range` would have. `self` must begin with the run, and
     /// `range.until` must be the run's end. Returns `None` if `self` ends too early.
-    #[doc(hidden)]
     #[must_use]
     pub fn window(
         &self,

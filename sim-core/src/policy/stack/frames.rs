@@ -15,7 +15,6 @@ impl Token {
     pub(crate) const LIFE_SHIFT: u32 = 24;
 
     /// Returns the result of `raw` without the node's life, for fingerprints and text.
-    #[doc(hidden)]
     #[must_use]
     #[inline]
     pub fn without_life(raw: u64) -> u64 {

@@ -6,7 +6,6 @@ use super::layers::LayerState;
 use crate::policy::breaker::State as BreakerState;
 use crate::types::time::Time;
 
-#[doc(hidden)]
 impl Stack {
     /// Returns the state of the outermost breaker, as a call arriving at `now` would find it. `None` if there is no
     /// breaker.
@@ -19,7 +18,6 @@ impl Stack {
     }
 
     /// Returns the numbers of calls, failed calls and slow calls that last opened the outermost breaker.
-    #[doc(hidden)]
     #[must_use]
     pub fn breaker_opened_by(&self) -> Option<(u32, u32, u32)> {
         self.find_layer(|layer| match layer {

@@ -44,10 +44,8 @@ pub struct Stack {
     rules: Option<Box<RuleState>>,
 }
 
-#[doc(hidden)]
 impl Stack {
     /// Makes a new stack's tokens differ from those of its node's previous 255 lives, whose replies may still arrive.
-    #[doc(hidden)]
     #[must_use]
     pub fn in_life(mut self, life: u32) -> Stack {
         self.frames.first_generation = life.wrapping_sub(1) << Token::LIFE_SHIFT;
@@ -75,7 +73,6 @@ impl Stack {
     }
 
     /// Returns the stack's `layers` to their first state. Calls in progress keep their slots.
-    #[doc(hidden)]
     pub fn forget_outcomes(&mut self, layers: &[Layer]) {
         for (state, layer) in self.layers.iter_mut().zip(layers) {
             state.forget_outcomes(layer);

@@ -29,7 +29,6 @@ impl RetryBy {
 
 impl Stack {
     /// Returns the custom policies of the layers.
-    #[doc(hidden)]
     pub fn deciders(&self) -> impl Iterator<Item = &Decider> {
         self.layers.iter().filter_map(|layer| match layer {
             LayerState::RetryBy(own) => Some(&own.decider),
@@ -38,7 +37,6 @@ impl Stack {
     }
 
     /// Sets the hint of the attempts that end from now on.
-    #[doc(hidden)]
     pub fn set_hint(&mut self, hint: f64) {
         for layer in &mut self.layers {
             if let LayerState::RetryBy(own) = layer {

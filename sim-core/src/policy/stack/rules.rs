@@ -85,7 +85,6 @@ impl RuleState {
     }
 }
 
-#[doc(hidden)]
 impl Stack {
     /// Creates a stack whose layers follow `rules`.
     #[must_use]

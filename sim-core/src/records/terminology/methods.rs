@@ -28,7 +28,6 @@ impl MethodNames {
     }
 
     /// Gives the insertion into a set the protocol's own name, such as `broadcast`.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_insert(mut self, name: &str) -> MethodNames {
         self.insert = Some(name.into());

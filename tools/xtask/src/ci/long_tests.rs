@@ -11,6 +11,7 @@ pub fn run(sh: &Shell) -> Result<()> {
         sh,
         "cargo test --release --locked --no-fail-fast -p squall -p squall-models -p squall-scenarios"
     )
+    .args(["-p", "squall-bugs", "-p", "squall-studies"])
     .args(["--test", "all", "--", "--skip", "sweeps::", "--skip", "wasm::"])
     .env("SQUALL_GOLDEN_SEEDS", "1")
     .run()?)
@@ -33,7 +34,11 @@ pub fn with_engine(sh: &Shell) -> Result<()> {
 
 /// Long simulations with the debug assertions and the shared event loop, which the release build lacks.
 pub fn with_assertions(sh: &Shell) -> Result<()> {
-    cmd!(sh, "cargo test --profile checked --locked -p squall-scenarios --tests").run()?;
+    cmd!(
+        sh,
+        "cargo test --profile checked --locked -p squall-scenarios -p squall-bugs -p squall-studies --tests"
+    )
+    .run()?;
     // The models have the assertions, so they ignore their long tests.
     cmd!(sh, "cargo test --profile checked --locked -p squall-models --test all -- --ignored")
         .args(MANUAL_MODEL_TESTS.map(|name| format!("--skip={name}")))

@@ -43,7 +43,7 @@ impl Part {
     pub fn folders(self) -> impl Iterator<Item = &'static str> {
         let folders = match self {
             Part::Page => {
-                "Cargo.lock Cargo.toml book/src/lessons checks models/src reports/player reports/src
+                "Cargo.lock Cargo.toml book/src/lessons bugs/src checks models/src reports/player reports/src
                 scenarios/library scenarios/src sim-core/src src/commands/play tests/wasm.rs
                 tools/xtask/src/browser.rs tools/xtask/src/engine.rs"
             }
@@ -53,31 +53,31 @@ impl Part {
             }
             Part::Packages => {
                 "Cargo.lock Cargo.toml examples models/src/interface reports/player/Cargo.toml scenarios/src
-                sim-core/src squall-tokio src/commands/new src/lib.rs src/templates src/testing.rs
+                sim-core/src squall-tokio src/checks.rs src/commands/new src/lib.rs src/models.rs src/sim_core.rs src/templates src/testing.rs
                 tools/xtask/src/outside"
             }
             Part::Platforms => {
-                ".github Cargo.lock Cargo.toml checks/squall-checks/src models/Cargo.toml models/src programs
-                reports/Cargo.toml reports/src scenarios/Cargo.toml scenarios/import/src scenarios/src
+                ".github Cargo.lock Cargo.toml bugs studies checks/src models/Cargo.toml models/src programs
+                reports/Cargo.toml reports/src scenarios/Cargo.toml studies/import/src scenarios/src
                 sim-core/output sim-core/src squall-tokio src tests/few_features.rs tools/container
                 tools/xtask/src/ci/features.rs tools/xtask/src/platforms"
             }
             Part::Programs => {
-                "book/src/applications.md programs scenarios/import/src/compose scenarios/library/server
-                scenarios/src/explain scenarios/src/search sim-core/disk
+                "book/src/applications.md programs studies/import/src/compose scenarios/library/server
+                bugs/src sim-core/disk
                 sim-core/transport src/commands/test tests/stories tools/xtask/antithesis
                 tools/xtask/src/nodes tools/xtask/src/servers tools/xtask/src/testbed"
             }
             Part::Evidence => {
-                "book/src/accuracy.md book/src/guide/rust.md checks/squall-checks/src models/src scenarios/library scenarios/src
-                sim-core/src tests/corrected.tsv tests/figures tests/golden tests/manual tests/stored
+                "book/src/accuracy.md book/src/guide/rust.md checks/src models/src scenarios/library scenarios/src
+                sim-core/src bugs/src studies/src tests/corrected.tsv tests/figures tests/golden tests/manual tests/stored
                 tests/sweeps tools/devtools tools/validation tools/xtask/src/stored"
             }
             Part::Assertions => {
-                "checks/squall-checks/src/stats models/src scenarios/library scenarios/src sim-core/src"
+                "checks/src/stats models/src scenarios/library scenarios/src sim-core/src bugs/src studies/src"
             }
             Part::Tools => {
-                "scenarios/src/conversion scenarios/src/exports scenarios/src/format scenarios/src/shards
+                "src/conversion scenarios/src/exports scenarios/src/format src/shards
                 squall-tokio src/commands/cluster tools/bench tools/xtask/scripts
                 tools/xtask/src/ci/benchmarks.rs tools/xtask/src/cluster.rs tools/xtask/src/editor.rs
                 tools/xtask/src/readers.rs"

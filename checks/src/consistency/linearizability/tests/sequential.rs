@@ -90,7 +90,8 @@ fn compare(
         entry.process = free as u32;
     }
     let expected = if brute(&history, model, options) { "pass" } else { "fail" };
-    let verdict = sequential::check(&history, model, options);
+    let verdict = sequential::verdict(&history, model, options)
+        .unwrap_or_else(|| sequential::explain(&history, model, options));
     prop_assert_eq!(verdict.word(), expected, "{:#?}", history);
     let asked = weak::sequential::check_model(&history, model, options);
     prop_assert_eq!(asked.word(), expected, "{:#?}", history);

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
-use sim_core::{Describe, Distribution, SimDuration};
+use sim_core::{ConfigError, Describe, Distribution, SimDuration};
 
 /// Maximum number of nodes in each role. Every acceptor writes to every learner, so messages grow quadratically.
 const ROLE_NODES_MAX: usize = 99;
@@ -86,8 +86,8 @@ impl Synod {
     }
 
     /// Returns the name of an invalid field and the reason.
-    pub(super) fn check(&self, nodes: u32) -> Result<(), (String, String)> {
-        let fail = |field: &str, reason: String| Err((field.to_string(), reason));
+    pub(super) fn check(&self, nodes: u32) -> Result<(), ConfigError> {
+        let fail = |field: &str, reason: String| Err(ConfigError::new(field, reason));
         for (field, count) in [
             ("proposers", self.proposers.len()),
             ("acceptors", self.acceptors as usize),

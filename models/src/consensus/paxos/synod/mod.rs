@@ -9,10 +9,11 @@ mod proposer;
 
 use std::sync::Arc;
 
-use sim_core::{Call, Node, NodeGroup, RoleClass, Terminology};
+use sim_core::{Call, ConfigError, Node, NodeGroup, RoleClass, Terminology};
 
 use crate::interface::capabilities::Capabilities;
-use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary, built_in_model};
+use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
 pub use config::Synod;
 use learner::Invariants;
 use node::Agent;
@@ -32,14 +33,15 @@ impl Model for Synod {
     });
 
     // A run has a few dozen events, so the shared event loop is fast enough.
-    const TYPED_LOOP: bool = false;
+    const HOOKS: Hooks<Self> =
+        Hooks { has_typed_loop: false, capabilities: Self::capabilities, ..built_in_hooks!(Synod) };
 
-    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)
     }
 
-    fn validate_versions(&self) -> Result<(), (String, String)> {
-        Err(("proposers".into(), "all nodes must share the settings, which assign their roles".into()))
+    fn validate_versions(&self) -> Result<(), ConfigError> {
+        Err(ConfigError::new("proposers", "all nodes must share the settings, which assign their roles"))
     }
 
     fn size(&self) -> Option<u32> {
@@ -75,10 +77,10 @@ impl Model for Synod {
             agent.show(view);
         }
     }
+}
 
+impl Synod {
     fn capabilities(&self) -> Capabilities<'_> {
         Capabilities { safe_defaults: &["bug"], ..Capabilities::default() }
     }
-
-    built_in_model!();
 }

@@ -1,7 +1,7 @@
 //! etcd's settings, and the settings of the Raft server inside each member.
 
 use serde::{Deserialize, Serialize};
-use sim_core::{Describe, Distribution, SimDuration};
+use sim_core::{ConfigError, Describe, Distribution, SimDuration};
 
 use crate::consensus::raft::Raft;
 
@@ -72,12 +72,12 @@ impl Default for Etcd {
 
 impl Etcd {
     /// Checks what etcd checks at its start. Returns the invalid field and the reason.
-    pub(super) fn check(&self) -> Result<(), (String, String)> {
+    pub(super) fn check(&self) -> Result<(), ConfigError> {
         let (heartbeat, election) = (self.heartbeat_interval, self.election_timeout);
         let heartbeat_max = ELECTION_TIMEOUT_MAX / ELECTION_TICKS_MIN;
         if !(1..=heartbeat_max).contains(&heartbeat) {
             let reason = format!("heartbeat_interval must be 1 to {heartbeat_max} ms, found {heartbeat}");
-            return Err(("heartbeat_interval".into(), reason));
+            return Err(ConfigError::new("heartbeat_interval", reason));
         }
         let election_min = ELECTION_TICKS_MIN * heartbeat;
         if !(election_min..=ELECTION_TIMEOUT_MAX).contains(&election) {
@@ -85,7 +85,7 @@ impl Etcd {
                 "election_timeout must be {election_min} ({ELECTION_TICKS_MIN} times heartbeat_interval) to \
                  {ELECTION_TIMEOUT_MAX} ms, found {election}"
             );
-            return Err(("election_timeout".into(), reason));
+            return Err(ConfigError::new("election_timeout", reason));
         }
         Ok(())
     }

@@ -23,7 +23,9 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use sim_core::engine::observer::Step;
-use sim_core::{Call, Involved, Node, NodeGroup, Observer, Peer, SimDuration, Terminology, Violation};
+use sim_core::{
+    Call, ConfigError, Involved, Node, NodeGroup, Observer, Peer, SimDuration, Terminology, Violation,
+};
 
 pub use config::Etcd;
 use node::{Member, MemberConfig};
@@ -32,8 +34,9 @@ use super::invariants::{Invariants, ServerStep};
 use super::{Raft, RaftConfig, RaftNode, WORDS};
 use crate::consensus::knobs::majorities;
 use crate::interface::capabilities::{Probes, StartUpWait};
+use crate::interface::hooks::{Hooks, built_in_hooks};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
-use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary, built_in_model};
+use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary};
 use crate::kit::KvStore;
 use message::Timer;
 
@@ -70,8 +73,10 @@ impl Model for Etcd {
         marks: &joined::<{ WORDS.marks.len() + MARKS.len() }>(WORDS.marks, MARKS),
         messages: Member::MESSAGE_KINDS,
     });
+    const HOOKS: Hooks<Self> =
+        Hooks { probes: Self::probes, start_up_wait: Self::start_up_wait, ..built_in_hooks!(Etcd) };
 
-    fn validate(&self, _: &Cluster) -> Result<(), (String, String)> {
+    fn check_settings(&self, _: &Cluster) -> Result<(), ConfigError> {
         self.check()
     }
 
@@ -120,15 +125,15 @@ impl Model for Etcd {
     fn held<'n>(nodes: impl Iterator<Item = (Peer, &'n Member)>) -> Option<Contents> {
         Raft::held(nodes.map(|(peer, member)| (peer, &member.raft)))
     }
+}
+
+impl Etcd {
+    fn probes(&self) -> Probes<'_, Member> {
+        Probes { progress: Some(self), ..Probes::default() }
+    }
 
     fn start_up_wait(&self, timer: &Timer) -> Option<StartUpWait> {
         matches!(timer, Timer::Tick).then_some(StartUpWait::Election)
-    }
-
-    built_in_model!();
-
-    fn probes(&self) -> Probes<'_, Member> {
-        Probes { progress: Some(self), ..Probes::default() }
     }
 }
 

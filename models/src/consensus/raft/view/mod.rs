@@ -71,11 +71,6 @@ impl RaftNode {
     pub fn configuration(&self) -> &Membership {
         self.membership()
     }
-    /// Returns the number of duplicate writes that the state machine skipped.
-    #[must_use]
-    pub fn repeated_writes(&self) -> u64 {
-        self.machine().repeated()
-    }
 
     /// Shows the server's state in each form that `out` asks for.
     pub(super) fn show(&self, out: &mut StateView<'_>) {

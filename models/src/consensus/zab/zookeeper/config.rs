@@ -1,7 +1,7 @@
 //! Settings of ZooKeeper, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
-use sim_core::{Describe, Distribution, SimDuration};
+use sim_core::{ConfigError, Describe, Distribution, SimDuration};
 
 use crate::consensus::zab::{Reads, Zab};
 
@@ -118,7 +118,7 @@ impl ZooKeeper {
     }
 
     /// Returns the first invalid field and the reason.
-    pub(super) fn check(&self) -> Result<(), (String, String)> {
+    pub(super) fn check(&self) -> Result<(), ConfigError> {
         let (max, ticks_max) = (MILLISECONDS_MAX, MILLISECONDS_MAX / self.tick_time.max(1));
         let interval_min = self.min_notification_interval;
         let ranges = [
@@ -132,12 +132,12 @@ impl ZooKeeper {
         ];
         for (field, found, min, max) in ranges {
             if found < min {
-                return Err((field.into(), format!("must be at least {min}, found {found}")));
+                return Err(ConfigError::new(field, format!("must be at least {min}, found {found}")));
             }
             if found > max {
-                return Err((field.into(), format!("must be at most {max}, found {found}")));
+                return Err(ConfigError::new(field, format!("must be at most {max}, found {found}")));
             }
         }
-        self.role_change_time.validate().map_err(|reason| ("role_change_time".into(), reason))
+        self.role_change_time.validate().map_err(|reason| ConfigError::new("role_change_time", reason))
     }
 }

@@ -12,14 +12,15 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use sim_core::engine::observer::Step;
-use sim_core::{Call, Involved, Node, NodeGroup, Observer, Peer, Terminology, Violation};
+use sim_core::{Call, ConfigError, Involved, Node, NodeGroup, Observer, Peer, Terminology, Violation};
 
 use super::{NodeConfig, Zab};
 use crate::consensus::knobs::majorities;
 use crate::consensus::zab::Reads;
 use crate::interface::capabilities::{Probes, StartUpWait};
+use crate::interface::hooks::{Hooks, built_in_hooks};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
-use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary, built_in_model};
+use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary};
 pub use config::ZooKeeper;
 use message::Timer;
 use peer::{PeerConfig, QuorumPeer};
@@ -48,8 +49,10 @@ impl Model for ZooKeeper {
         ],
         messages: <QuorumPeer as Node>::MESSAGE_KINDS,
     });
+    const HOOKS: Hooks<Self> =
+        Hooks { probes: Self::probes, start_up_wait: Self::start_up_wait, ..built_in_hooks!(ZooKeeper) };
 
-    fn validate(&self, _: &Cluster) -> Result<(), (String, String)> {
+    fn check_settings(&self, _: &Cluster) -> Result<(), ConfigError> {
         self.check()
     }
 
@@ -92,15 +95,15 @@ impl Model for ZooKeeper {
             NodeState::Down(settings, disk) => Zab::inspect(NodeState::Down(&settings.zab(), disk), out),
         }
     }
+}
+
+impl ZooKeeper {
+    fn probes(&self) -> Probes<'_, QuorumPeer> {
+        Probes { progress: Some(self), ..Probes::default() }
+    }
 
     fn start_up_wait(&self, timer: &Timer) -> Option<StartUpWait> {
         matches!(timer, Timer::Poll | Timer::RoleChange | Timer::Connect).then_some(StartUpWait::Pause)
-    }
-
-    built_in_model!();
-
-    fn probes(&self) -> Probes<'_, QuorumPeer> {
-        Probes { progress: Some(self), ..Probes::default() }
     }
 }
 

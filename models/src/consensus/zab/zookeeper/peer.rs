@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use sim_core::nodes::hooks::Hooks;
 use sim_core::nodes::{Connections, Effect};
 use sim_core::{Context, Node, PayloadItem, Peer, Reply, Request, SyncId, SyncResult};
 
@@ -62,8 +63,8 @@ impl Node for QuorumPeer {
     type Message = Message;
     type Timer = Timer;
     const MESSAGE_KINDS: &'static [&'static str] = Message::KINDS;
-    const TRANSPORT: Connections = Connections::RESETS_ONLY;
     const ONE_TOKEN: bool = true;
+    const HOOKS: Hooks<Self> = Hooks::over(Connections::RESETS_ONLY);
 
     fn boot(shared: &Arc<PeerConfig>, ctx: &mut Ctx<'_>) -> QuorumPeer {
         let mut effects = Embedding::default();

@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use sim_core::{Bytes, Describe, SimDuration, Time};
+use sim_core::{Bytes, ConfigError, Describe, SimDuration, Time};
 
 use super::node::NodeConfig;
 use crate::kit::detector::Detector;
@@ -49,12 +49,12 @@ impl Plumtree {
     }
 
     /// Validates the settings for a cluster of `nodes` nodes.
-    pub(super) fn check(&self, nodes: u32) -> Result<(), (String, String)> {
-        let fail = |path: &str, reason: &str| Err((path.to_string(), reason.to_string()));
+    pub(super) fn check(&self, nodes: u32) -> Result<(), ConfigError> {
+        let fail = |path: &str, reason: &str| Err(ConfigError::new(path, reason));
         if nodes < 2 {
             return fail("", "a broadcast needs at least 2 nodes");
         }
-        self.tree.check().map_err(|(path, reason)| (format!("tree.{path}"), reason))?;
+        self.tree.check().map_err(|error: ConfigError| error.within("tree"))?;
         if self.interval == SimDuration::ZERO {
             return fail("interval", "more than 0");
         }
@@ -119,7 +119,6 @@ fn yes() -> bool {
 impl Tree {
     /// Returns the Plumtree node configuration for another model that spreads its updates over this tree.
     #[must_use]
-    #[doc(hidden)]
     pub fn shared(&self) -> Arc<NodeConfig> {
         Arc::new(NodeConfig { settings: Plumtree::without_broadcasts(*self) })
     }
@@ -128,8 +127,8 @@ impl Tree {
     ///
     /// # Errors
     /// Returns the name of the invalid field and the reason.
-    pub fn check(&self) -> Result<(), (String, String)> {
-        let fail = |path: &str, reason: &str| Err((path.to_string(), reason.to_string()));
+    pub fn check(&self) -> Result<(), ConfigError> {
+        let fail = |path: &str, reason: &str| Err(ConfigError::new(path, reason));
         if self.active == 0 {
             return fail("active", "at least 1");
         }
@@ -152,7 +151,7 @@ impl Tree {
         if self.threshold.is_some() && !self.prune {
             return fail("threshold", "without `prune` there are no announcements to compare");
         }
-        let under = |(path, reason): (String, String)| (format!("detector.{path}"), reason);
+        let under = |error: ConfigError| error.within("detector");
         self.detector.validate(self.keepalive).map_err(under)?;
         match self.detector {
             Detector::NfdS { .. } => {

@@ -20,11 +20,12 @@ pub(crate) mod views;
 use std::sync::Arc;
 
 use sim_core::records::progress::{Gap, Topic};
-use sim_core::{Call, NodeGroup, Peer, Terminology, Time};
+use sim_core::{Call, ConfigError, NodeGroup, Peer, Terminology, Time};
 
 use crate::interface::capabilities::Probes;
+use crate::interface::hooks::{Hooks, built_in_hooks};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
-use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary, built_in_model};
+use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
 pub use config::{Plumtree, Tree};
 use node::{NodeConfig, PlumtreeNode};
 
@@ -41,8 +42,9 @@ impl Model for Plumtree {
         marks: &["applied", "grafted", "neighbour given up", "path shortened", "payload sent"],
         messages: &["payload", "ihave", "graft", "prune", "keepalive", "membership"],
     });
+    const HOOKS: Hooks<Self> = Hooks { probes: Self::probes, ..built_in_hooks!(Plumtree) };
 
-    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)
     }
 
@@ -68,9 +70,9 @@ impl Model for Plumtree {
         let NodeState::Up(node) = state else { return };
         node.glance(out);
     }
+}
 
-    built_in_model!();
-
+impl Plumtree {
     fn probes(&self) -> Probes<'_, PlumtreeNode> {
         Probes { progress: Some(self), ..Probes::default() }
     }

@@ -1,7 +1,7 @@
 //! Scenario settings of rumor mongering, covering the variants of Demers et al., §1.4.
 
 use serde::{Deserialize, Serialize};
-use sim_core::{Bytes, Describe, Distribution, NetworkConfig, Rng, SimDuration};
+use sim_core::{Bytes, ConfigError, Describe, Distribution, NetworkConfig, Rng, SimDuration};
 
 /// Rumor mongering: one rumor spreads by random calls between nodes.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
@@ -94,7 +94,6 @@ pub enum StopRule {
     },
 }
 
-#[doc(hidden)]
 impl StopRule {
     /// Applies the stop rule to one counted event, and returns whether the node stops spreading the rumor. `count` is
     /// the running total for `Counter`.
@@ -127,8 +126,8 @@ fn payload() -> Bytes {
 
 impl Rumor {
     /// Validates the settings for a cluster of `nodes` nodes.
-    pub(super) fn check(&self, nodes: u32) -> Result<(), (String, String)> {
-        let fail = |path: &str, reason: String| Err((path.to_string(), reason));
+    pub(super) fn check(&self, nodes: u32) -> Result<(), ConfigError> {
+        let fail = |path: &str, reason: String| Err(ConfigError::new(path, reason));
         if nodes < 2 {
             return fail("", format!("a rumor needs at least 2 nodes, the cluster has {nodes}"));
         }
@@ -184,7 +183,7 @@ impl Rumor {
     }
 
     /// Checks that a call's message exchange fits within one cycle at the mean network latency.
-    pub(super) fn check_network(&self, network: &NetworkConfig) -> Result<(), (String, String)> {
+    pub(super) fn check_network(&self, network: &NetworkConfig) -> Result<(), ConfigError> {
         let CallSchedule::Cycles(length) = self.schedule else { return Ok(()) };
         // Count the one-way trips: the call, plus the reply and the feedback where this variant has them.
         let legs = match (self.exchange, self.feedback) {
@@ -200,6 +199,6 @@ impl Rumor {
             "a contact takes {legs} messages of {latency} on average (network.link.latency), which is no less \
              than a cycle of {length}, so it would not finish within the cycle; use longer cycles"
         );
-        Err(("schedule".into(), reason))
+        Err(ConfigError::new("schedule", reason))
     }
 }

@@ -17,11 +17,12 @@ pub(crate) mod node;
 use std::sync::Arc;
 
 use sim_core::records::progress::{Gap, Topic};
-use sim_core::{Call, NetworkConfig, NodeGroup, Peer, SimDuration, Terminology};
+use sim_core::{Call, ConfigError, NetworkConfig, NodeGroup, Peer, SimDuration, Terminology};
 
 use crate::interface::capabilities::Probes;
+use crate::interface::hooks::{Hooks, built_in_hooks};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
-use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary, built_in_model};
+use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
 pub use config::{CallSchedule, Exchange, Feedback, Rumor, StopRule};
 use node::{NodeConfig, RumorNode};
 
@@ -38,13 +39,11 @@ impl Model for Rumor {
         marks: &["heard", "lost interest", "rumor sent", "turned away"],
         messages: &["call", "answer", "told", "busy"],
     });
+    const HOOKS: Hooks<Self> =
+        Hooks { probes: Self::probes, check_network: Self::check_network, ..built_in_hooks!(Rumor) };
 
-    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)
-    }
-
-    fn validate_network(&self, network: &NetworkConfig) -> Result<(), (String, String)> {
-        self.check_network(network)
     }
 
     fn offers(&self, _: &Call) -> bool {
@@ -67,9 +66,9 @@ impl Model for Rumor {
         let NodeState::Up(node) = state else { return };
         node.glance(out);
     }
+}
 
-    built_in_model!();
-
+impl Rumor {
     fn probes(&self) -> Probes<'_, RumorNode> {
         Probes { progress: Some(self), ..Probes::default() }
     }

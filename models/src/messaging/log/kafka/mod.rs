@@ -7,15 +7,14 @@ mod node;
 mod validate;
 
 use sim_core::clients::ClientConfig;
-use sim_core::{Call, NodeGroup, Peer, SimDuration, Terminology, Time};
+use sim_core::{Call, ConfigError, NodeGroup, Peer, SimDuration, Terminology, Time};
 
 use super::groups::config::{Commit, ConsumerGroup};
 use super::options::{Backoff, Options};
 use super::{Member, PartitionedLog, view};
 use crate::interface::capabilities::{Capabilities, ClientRules, Sizing};
-use crate::interface::{
-    Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary, built_in_model,
-};
+use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary};
 use crate::messaging::knobs::sooner;
 pub use config::{Kafka, KafkaGroup};
 use node::{KafkaNode, KafkaNodeConfig};
@@ -100,8 +99,13 @@ impl Model for Kafka {
     const SUMMARY: &'static str = "Apache Kafka with its producer and consumers, with its names and defaults";
     const WORDS: Option<Vocabulary> = PartitionedLog::WORDS;
     const REPLICATED: bool = PartitionedLog::REPLICATED;
+    const HOOKS: Hooks<Self> = Hooks {
+        node_count: Some(NodeCount::BROKERS),
+        capabilities: Self::capabilities,
+        ..built_in_hooks!(Kafka)
+    };
 
-    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)
     }
 
@@ -112,8 +116,6 @@ impl Model for Kafka {
     fn offers(&self, call: &Call) -> bool {
         self.log().offers(call)
     }
-
-    const NODE_COUNT: Option<NodeCount> = Some(NodeCount::BROKERS);
 
     /// `messaging/knobs.rs` says which settings are left out, and why.
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
@@ -159,9 +161,9 @@ impl Model for Kafka {
             NodeState::Down(_, disk) => out.stored(view::on_disk(disk)),
         }
     }
+}
 
-    built_in_model!();
-
+impl Kafka {
     fn capabilities(&self) -> Capabilities<'_> {
         Capabilities { sizing: Some(self), clients: Some(self), ..Capabilities::default() }
     }
@@ -174,7 +176,7 @@ impl Sizing for Kafka {
 }
 
 impl ClientRules for Kafka {
-    fn check_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
+    fn check_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), ConfigError> {
         self.log().check_clients(cluster, clients)
     }
 

@@ -1,5 +1,6 @@
 //! The node of the preset: a node of a partitioned log that boots with Kafka's further options.
 
+use sim_core::nodes::hooks::Hooks;
 use sim_core::{Node, PayloadItem, Peer, Request, SimDuration, SyncId, SyncResult};
 
 use crate::messaging::log::application::Ctx;
@@ -26,6 +27,7 @@ impl Node for KafkaNode {
     const OWN_WORK: bool = Member::OWN_WORK;
     const CONNECTED: bool = Member::CONNECTED;
     const CONNECTIONS: bool = Member::CONNECTIONS;
+    const HOOKS: Hooks<Self> = Hooks { heap_bytes: Self::heap_bytes, ..Hooks::NONE };
 
     fn boot(config: &KafkaNodeConfig, ctx: &mut Ctx<'_>) -> KafkaNode {
         let mut member = Member::boot(&config.member, ctx);
@@ -71,10 +73,6 @@ impl Node for KafkaNode {
         self.0.on_stop(ctx)
     }
 
-    fn heap_bytes(&self) -> usize {
-        self.0.heap_bytes()
-    }
-
     fn progress(&self) -> u64 {
         self.0.progress()
     }
@@ -93,5 +91,11 @@ impl Node for KafkaNode {
 
     fn refusal(message: &Message) -> Option<Message> {
         Member::refusal(message)
+    }
+}
+
+impl KafkaNode {
+    fn heap_bytes(&self) -> usize {
+        (Member::HOOKS.heap_bytes)(&self.0)
     }
 }

@@ -8,7 +8,7 @@ mod publisher;
 mod task_queue;
 
 use sim_core::observers::recording::StateSnapshot;
-use sim_core::{Node, Value};
+use sim_core::{ConfigError, Node, Value};
 
 use super::HostedQueue;
 use super::message::Delivery;
@@ -64,10 +64,10 @@ pub(super) fn guests<S: Clone, C>(
 }
 
 /// Refuses the first setting that is set, of those that have no meaning in a graph. Each comes with its replacement.
-pub(super) fn refuse_replaced(settings: &[(&str, bool, &str)]) -> Result<(), (String, String)> {
+pub(super) fn refuse_replaced(settings: &[(&str, bool, &str)]) -> Result<(), ConfigError> {
     match settings.iter().find(|(_, is_set, _)| *is_set) {
         Some((field, _, instead)) => {
-            Err((field.to_string(), format!("does not apply to a topic; use {instead}")))
+            Err(ConfigError::new(*field, format!("does not apply to a topic; use {instead}")))
         }
         None => Ok(()),
     }

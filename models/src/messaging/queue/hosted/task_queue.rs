@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
+use sim_core::nodes::hooks::Hooks;
 use sim_core::nodes::{Connections, Effect};
 use sim_core::observers::recording::StateSnapshot;
 use sim_core::{
-    Call, Context, Key, Node, Operation, PayloadItem, Peer, Reply, Request, RequestId, SimDuration, SyncId,
-    SyncResult, Value,
+    Call, ConfigError, Context, Key, Node, Operation, PayloadItem, Peer, Reply, Request, RequestId,
+    SimDuration, SyncId, SyncResult, Value,
 };
 
 use super::publisher::Publisher;
@@ -71,7 +72,7 @@ impl Node for Broker {
     type Message = Message;
     type Timer = Timer;
     const MESSAGE_KINDS: &'static [&'static str] = &queue::MESSAGES;
-    const TRANSPORT: Connections = Connections::PER_CALL;
+    const HOOKS: Hooks<Self> = Hooks::over(Connections::PER_CALL);
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Broker {
         Broker(host(ctx, Message::Queue, |ctx| queue::Broker::boot(shared, ctx)))
@@ -161,7 +162,7 @@ impl Node for Worker {
     type Config = Arc<NodeConfig>;
     type Message = Message;
     type Timer = Timer;
-    const TRANSPORT: Connections = Connections::PER_CALL;
+    const HOOKS: Hooks<Self> = Hooks::over(Connections::PER_CALL);
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Worker {
         Worker(host(ctx, Message::Queue, |ctx| queue::Worker::boot(shared, ctx)))
@@ -224,7 +225,7 @@ impl Hosted for TaskQueue {
     const COORDINATORS: u32 = 0;
     const RETRIES_IN_PLACE: bool = false;
 
-    fn check_hosted(&self, layout: &Layout) -> Result<(), (String, String)> {
+    fn check_hosted(&self, layout: &Layout) -> Result<(), ConfigError> {
         let default = TaskQueue::default();
         let store = "`Call` and `Effect` in the consumer's steps";
         refuse_replaced(&[

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use sim_core::policy::backoff::Backoff;
-use sim_core::{Describe, Distribution, Ratio, SimDuration};
+use sim_core::{ConfigError, Describe, Distribution, Ratio, SimDuration};
 
 use crate::messaging::queue::{Acknowledge, Promote, TaskQueue};
 use crate::messaging::redelivery::Redelivery;
@@ -236,8 +236,8 @@ impl RabbitMq {
     }
 
     /// Checks the settings against the number of nodes, and returns the invalid field and the reason.
-    pub(super) fn check(&self, nodes: u32) -> Result<(), (String, String)> {
-        let fail = |field: &str, reason: String| Err((field.to_string(), reason));
+    pub(super) fn check(&self, nodes: u32) -> Result<(), ConfigError> {
+        let fail = |field: &str, reason: String| Err(ConfigError::new(field, reason));
         let ranges = [
             ("brokers", self.brokers, 1, 99),
             ("workers", self.workers, 1, 10_000),

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sim_core::observers::recording::StateSnapshot;
-use sim_core::{Call, Key, Operation, Value};
+use sim_core::{Call, ConfigError, Key, Operation, Value};
 
 use super::message::Ctx;
 use super::{Member, MemberConfig, NodeConfig, RabbitMq, view};
@@ -43,7 +43,7 @@ impl Hosted for RabbitMq {
     const COORDINATORS: u32 = 0;
     const RETRIES_IN_PLACE: bool = false;
 
-    fn check_hosted(&self, layout: &Layout) -> Result<(), (String, String)> {
+    fn check_hosted(&self, layout: &Layout) -> Result<(), ConfigError> {
         let default = RabbitMq::default();
         let attempts = "the subscription's `attempts`, which also counts the first delivery";
         refuse_replaced(&[

@@ -30,11 +30,14 @@ use std::sync::Arc;
 use sim_core::clients::ClientConfig;
 use sim_core::clients::workload::OperationKind;
 use sim_core::nodes::node_enum;
-use sim_core::{Call, Distribution, NodeGroup, Peer, Reply, Request, Routing, SimDuration, Terminology};
+use sim_core::{
+    Call, ConfigError, Distribution, NodeGroup, Peer, Reply, Request, Routing, SimDuration, Terminology,
+};
 
 use crate::consensus::raft::{self, Raft, RaftConfig};
 use crate::interface::capabilities::{Capabilities, ClientRules};
-use crate::interface::{Cluster, Knob, Model, NodeState, StateView, Vocabulary, built_in_model};
+use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::{Cluster, Knob, Model, NodeState, StateView, Vocabulary};
 use crate::messaging::knobs::sooner;
 use crate::messaging::queue::{self, TaskQueue};
 use broker::Broker;
@@ -133,8 +136,9 @@ impl Model for RabbitMq {
     const SUMMARY: &'static str = "a classic, mirrored or quorum queue of RabbitMQ and its client libraries, with their names and defaults";
 
     const WORDS: Option<Vocabulary> = Some(Vocabulary { roles: &ROLES, marks: &MARKS, messages: &MESSAGES });
+    const HOOKS: Hooks<Self> = Hooks { capabilities: Self::capabilities, ..built_in_hooks!(RabbitMq) };
 
-    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)
     }
 
@@ -194,16 +198,16 @@ impl Model for RabbitMq {
             NodeState::Down(_, disk) => out.stored(queue::view::on_disk(disk)),
         }
     }
+}
 
-    built_in_model!();
-
+impl RabbitMq {
     fn capabilities(&self) -> Capabilities<'_> {
         Capabilities { clients: Some(self), shares_lists: true, ..Capabilities::default() }
     }
 }
 
 impl ClientRules for RabbitMq {
-    fn check_clients(&self, _: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
+    fn check_clients(&self, _: &Cluster, clients: &[ClientConfig]) -> Result<(), ConfigError> {
         let first = self.first_publisher();
         for (index, client) in clients.iter().enumerate() {
             let enqueues = client.workload.operations.iter().any(|(kind, _)| *kind == OperationKind::Enqueue);
@@ -213,7 +217,7 @@ impl ClientRules for RabbitMq {
                 let reason = format!(
                     "clients enqueue at the publishers, from node {first} on; use LocalFrom({first})"
                 );
-                return Err((format!("clients[{index}].routing"), reason));
+                return Err(ConfigError::new(format!("clients[{index}].routing"), reason));
             }
         }
         Ok(())

@@ -236,7 +236,7 @@ impl<H: Hosted> Guest for Running<H> {
     }
 
     fn heap_bytes(&self) -> usize {
-        self.node.heap_bytes()
+        (H::Node::HOOKS.heap_bytes)(&self.node)
     }
 
     fn progress(&self) -> u64 {

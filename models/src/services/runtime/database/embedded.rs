@@ -7,6 +7,7 @@ use sim_core::observers::recording::StateSnapshot;
 use sim_core::{Context, Node, Peer, Reply, Request, RequestId, SimDuration, SyncId, SyncResult, Time};
 
 use crate::interface::capabilities::StartUpWait;
+use crate::interface::hooks::start_up_wait_of;
 use crate::interface::surviving_writes::SurvivingWrites;
 use crate::interface::{Contents, Model, NodeState, StateView};
 use crate::kit::embedding::Embedding;
@@ -119,7 +120,7 @@ macro_rules! nodes {
 
         fn start_up_wait(store: &Store, timer: DbTimer) -> Option<StartUpWait> {
             match (store, timer) {
-                $((Store::$name(model), DbTimer::$name(timer)) => model.start_up_wait(&timer),)+
+                $((Store::$name(model), DbTimer::$name(timer)) => start_up_wait_of(model, &timer),)+
                 _ => None,
             }
         }

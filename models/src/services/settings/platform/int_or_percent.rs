@@ -17,7 +17,6 @@ pub enum Amount {
     Share(Ratio),
 }
 
-#[doc(hidden)]
 impl Amount {
     /// Returns 25%, the default of Kubernetes.
     pub(in crate::services) fn quarter() -> Amount {

@@ -13,7 +13,6 @@ use super::steps::Routes;
 use super::{Cores, ServiceSpec, Step};
 use pod::Lifecycle;
 
-#[doc(hidden)]
 impl ServiceSpec {
     /// Returns the number of nodes reserved for instances, including spares for autoscaling, rollouts and replacements.
     #[must_use]

@@ -9,7 +9,7 @@ mod sidecars;
 use std::borrow::Cow;
 
 use serde::{Deserialize, Serialize};
-use sim_core::{Describe, SimDuration};
+use sim_core::{ConfigError, Describe, SimDuration};
 
 use super::{Edge, OnCancel, Service, ServiceSpec, Step, StoreSpec, Threads};
 pub use envoy::Envoy;
@@ -118,13 +118,14 @@ impl Service {
         }
     }
 
-    pub(in crate::services) fn check_proxies(&self) -> Result<(), (String, String)> {
+    pub(in crate::services) fn check_proxies(&self) -> Result<(), ConfigError> {
         for (name, proxy) in &self.proxies {
             let path = format!("proxies[\"{name}\"]");
             if name == "users" || self.has_part(name) {
-                return Err((path, "this name is taken".into()));
+                return Err(ConfigError::new(path, "this name is taken"));
             }
-            self.check_proxy(name, proxy).map_err(|(field, reason)| (format!("{path}.{field}"), reason))?;
+            self.check_proxy(name, proxy)
+                .map_err(|(field, reason)| ConfigError::new(format!("{path}.{field}"), reason))?;
         }
         Ok(())
     }

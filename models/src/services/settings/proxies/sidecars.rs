@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use indexmap::IndexMap;
+use sim_core::ConfigError;
 
 use super::{Envoy, Proxy};
 use crate::services::settings::balancer::BalancerConfig;
@@ -72,11 +73,11 @@ impl Service {
         &self,
         call: &Edge,
         kept: &ConnectionsByCallee,
-    ) -> Result<(), (String, String)> {
+    ) -> Result<(), ConfigError> {
         let Some(settings) = call.sidecar.as_deref().filter(|_| self.has_part(&call.to)) else {
             return Ok(());
         };
-        let refuse = |field: &str, reason: &str| Err((field.into(), reason.into()));
+        let refuse = |field: &str, reason: &str| Err(ConfigError::new(field, reason));
         let proxy = self.services.get(&call.to).and_then(|to| to.proxy.as_deref());
         let Some(Proxy::Envoy(envoy)) = proxy.filter(|_| call.to.ends_with("-sidecar")) else {
             return refuse("sidecar", "only a call to a service or a database can have one");
@@ -94,7 +95,7 @@ impl Service {
             );
         }
         self.check_proxy(&call.to, &Proxy::Envoy(envoy.with_route(settings)))
-            .map_err(|(field, reason)| (format!("sidecar.{field}"), reason))
+            .map_err(|(field, reason)| ConfigError::new(format!("sidecar.{field}"), reason))
     }
 }
 

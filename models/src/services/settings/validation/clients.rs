@@ -3,9 +3,9 @@
 
 use sim_core::clients::ClientConfig;
 use sim_core::clients::workload::OperationKind;
-use sim_core::{Load, Routing};
+use sim_core::{ConfigError, Load, Routing};
 
-use super::{Refusal, refuse};
+use super::refuse;
 use crate::services::settings::Service;
 
 /// Checks that clients route to `users` nodes and invoke existing calls. Errors name the field's path in the scenario.
@@ -13,7 +13,7 @@ pub(crate) fn validate(
     service: &Service,
     cluster_nodes: u32,
     groups: &[ClientConfig],
-) -> Result<(), Refusal> {
+) -> Result<(), ConfigError> {
     let (nodes, known) = (service.users.nodes, service.users.calls.len());
     // Client numbers run consecutively across all groups.
     let mut clients: u64 = 0;

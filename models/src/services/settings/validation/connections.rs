@@ -1,8 +1,8 @@
 //! Validation of the connections that callers keep, and of what they cost their callees.
 
-use sim_core::Distribution;
+use sim_core::{ConfigError, Distribution};
 
-use super::{MIN_INTERVAL, Refusal, refuse};
+use super::{MIN_INTERVAL, refuse};
 use crate::services::settings::connections::{Connections, ConnectionsByCallee};
 use crate::services::settings::proxies::Proxy;
 use crate::services::settings::store::{StoreSpec, base_route};
@@ -15,7 +15,7 @@ const COUNT_MAX: u32 = 10_000;
 
 impl Service {
     /// Checks the `connections` of the users and of every service.
-    pub(super) fn check_connections(&self) -> Result<(), Refusal> {
+    pub(super) fn check_connections(&self) -> Result<(), ConfigError> {
         let callees: Vec<String> = self.users.calls.iter().map(|call| call.to.clone()).collect();
         self.check_callees("users", &self.users.connections, &callees)?;
         for (name, spec) in self.services.iter().filter(|(_, spec)| !spec.connections.is_empty()) {
@@ -41,7 +41,7 @@ impl Service {
     }
 
     /// Checks that some caller keeps connections to the part `name`, if a `field` that concerns only those `is_set`.
-    fn check_has_kept(&self, map: &str, name: &str, field: &str, is_set: bool) -> Result<(), Refusal> {
+    fn check_has_kept(&self, map: &str, name: &str, field: &str, is_set: bool) -> Result<(), ConfigError> {
         let mut proxies =
             self.proxies.values().chain(self.services.values().filter_map(|spec| spec.proxy.as_deref()));
         let is_kept = self.users.connections.contains_key(name)
@@ -62,7 +62,7 @@ impl Service {
         caller: &str,
         all: &ConnectionsByCallee,
         callees: &[String],
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), ConfigError> {
         if all.len() > CALLEES_MAX {
             return refuse(format!("{caller}.connections"), format!("at most {CALLEES_MAX} callees"));
         }
@@ -96,7 +96,11 @@ impl Service {
 }
 
 /// Checks that a call has no setting which its caller's `connections` override.
-pub(super) fn check_pooled_call(path: &str, call: &Edge, connections: &Connections) -> Result<(), Refusal> {
+pub(super) fn check_pooled_call(
+    path: &str,
+    call: &Edge,
+    connections: &Connections,
+) -> Result<(), ConfigError> {
     if call.connect_timeout.is_some() || call.idle_timeout.is_some() {
         let field = if call.connect_timeout.is_some() { "connect_timeout" } else { "idle_timeout" };
         return refuse(format!("{path}.{field}"), format!("set it in the `connections` to \"{}\"", call.to));
@@ -118,7 +122,7 @@ pub(super) fn check_pooled_call(path: &str, call: &Edge, connections: &Connectio
 }
 
 /// Checks a service's limits on connections and on the requests of a worker.
-pub(super) fn check_server(path: &str, spec: &ServiceSpec) -> Result<(), Refusal> {
+pub(super) fn check_server(path: &str, spec: &ServiceSpec) -> Result<(), ConfigError> {
     check_accepting(path, spec.max_connections, spec.connect_work.as_ref())?;
     if spec.max_connection_age.is_some_and(|age| age < MIN_INTERVAL) {
         return refuse(format!("{path}.max_connection_age"), format!("at least {MIN_INTERVAL}"));
@@ -134,7 +138,7 @@ pub(super) fn check_server(path: &str, spec: &ServiceSpec) -> Result<(), Refusal
 }
 
 /// Checks what a database's queries and connections cost.
-pub(super) fn check_store(path: &str, spec: &StoreSpec) -> Result<(), Refusal> {
+pub(super) fn check_store(path: &str, spec: &StoreSpec) -> Result<(), ConfigError> {
     for (route, time) in &spec.query_time {
         let path = format!("{path}.query_time[\"{route}\"]");
         if base_route(route).is_none() {
@@ -161,7 +165,7 @@ pub(super) fn check_store(path: &str, spec: &StoreSpec) -> Result<(), Refusal> {
     check_accepting(path, spec.max_connections, spec.connect_work.as_ref())
 }
 
-fn check_accepting(path: &str, max: Option<u32>, work: Option<&Distribution>) -> Result<(), Refusal> {
+fn check_accepting(path: &str, max: Option<u32>, work: Option<&Distribution>) -> Result<(), ConfigError> {
     if max == Some(0) {
         return refuse(format!("{path}.max_connections"), "at least 1");
     }

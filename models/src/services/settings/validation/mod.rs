@@ -8,8 +8,8 @@ pub(crate) mod steps;
 mod zero_time;
 mod zones;
 
-use sim_core::SimDuration;
 use sim_core::policy::custom::decision::Decision;
+use sim_core::{ConfigError, SimDuration};
 
 use super::connections::{Connections, ConnectionsByCallee};
 use super::platform::manager_name;
@@ -26,10 +26,8 @@ pub(crate) const MIN_INTERVAL: SimDuration = SimDuration::ms(1);
 /// Lower bound on the sum of the mean pause duration and the mean time between pauses.
 const MIN_PAUSE_CYCLE: SimDuration = SimDuration::us(10);
 
-pub(crate) type Refusal = (String, String);
-
-pub(crate) fn refuse<T>(path: impl Into<String>, reason: impl Into<String>) -> Result<T, Refusal> {
-    Err((path.into(), reason.into()))
+pub(crate) fn refuse<T>(path: impl Into<String>, reason: impl Into<String>) -> Result<T, ConfigError> {
+    Err(ConfigError::new(path, reason))
 }
 
 impl Service {
@@ -49,7 +47,7 @@ impl Service {
             .saturating_add(managers as u32)
     }
 
-    pub(crate) fn check(&self, cluster: &Cluster) -> Result<(), Refusal> {
+    pub(crate) fn check(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check_proxies()?;
         let mut placed = self.with_proxies_as_services().into_owned();
         for spec in placed.services.values_mut().filter(|spec| spec.zones.is_empty()) {
@@ -59,7 +57,7 @@ impl Service {
     }
 
     /// Validates a graph whose services have already inherited the cluster's zones.
-    fn check_placed(&self, cluster: &Cluster) -> Result<(), Refusal> {
+    fn check_placed(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         if self.users.nodes == 0 {
             return refuse("users.nodes", "at least 1");
         }
@@ -102,7 +100,7 @@ impl Service {
             if spec.nodes == 0 {
                 return refuse(format!("{path}.nodes"), "at least 1");
             }
-            let of_model = |(field, reason)| refuse(format!("{path}.model"), format!("{field}: {reason}"));
+            let of_model = |error: ConfigError| refuse(format!("{path}.model"), error.to_string());
             spec.model.check(&spec.machines()).or_else(of_model)?;
             connections::check_store(&path, spec)?;
         }
@@ -128,7 +126,7 @@ impl Service {
     }
 
     /// Returns the error for a cluster whose size differs from the graph's.
-    fn size_mismatch(&self, cluster: &Cluster) -> Result<(), Refusal> {
+    fn size_mismatch(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         let reason = format!(
             "this graph has {} nodes ({} of users, then the instances, the topics and the databases{}), the cluster has {}",
             self.nodes(),
@@ -154,7 +152,7 @@ impl Service {
         all
     }
 
-    fn check_prices(&self) -> Result<(), Refusal> {
+    fn check_prices(&self) -> Result<(), ConfigError> {
         for (name, price) in &self.prices {
             let path = format!("prices[\"{name}\"]");
             if !self.has_part(name) {
@@ -172,7 +170,7 @@ impl Service {
         self.services.contains_key(name) || self.topics.contains_key(name) || self.stores.contains_key(name)
     }
 
-    fn check_service(&self, path: &str, name: &str, spec: &ServiceSpec) -> Result<(), Refusal> {
+    fn check_service(&self, path: &str, name: &str, spec: &ServiceSpec) -> Result<(), ConfigError> {
         if spec.autoscale.is_none() && spec.instances == 0 {
             return refuse(format!("{path}.instances"), "at least 1");
         }
@@ -207,7 +205,9 @@ impl Service {
         if let Some(pauses) = &spec.pauses {
             check_pauses(&format!("{path}.pauses"), pauses)?;
         }
-        check_platform(self, name, spec).map_err(|(field, reason)| (format!("{path}.{field}"), reason))?;
+        check_platform(self, name, spec).map_err(|ConfigError { path: field, message: reason }| {
+            ConfigError::new(format!("{path}.{field}"), reason)
+        })?;
         if let Some(i) = (1..spec.discovery.len()).find(|i| spec.discovery[*i].0 < spec.discovery[i - 1].0) {
             return refuse(format!("{path}.discovery[{i}]"), "times must be in ascending order");
         }
@@ -226,7 +226,7 @@ impl Service {
         self.check_steps(spec, &format!("{path}.steps"), &spec.steps)
     }
 
-    fn check_rollout(&self, path: &str, spec: &ServiceSpec) -> Result<(), Refusal> {
+    fn check_rollout(&self, path: &str, spec: &ServiceSpec) -> Result<(), ConfigError> {
         for (i, (_, instances)) in spec.drains.iter().enumerate() {
             if let Some(missing) = instances.iter().find(|instance| **instance >= spec.nodes()) {
                 let reason = format!("there is no instance {missing}: they are 0 to {}", spec.nodes() - 1);
@@ -258,9 +258,10 @@ impl Service {
         edge: &Edge,
         publishes: bool,
         kept: &ConnectionsByCallee,
-    ) -> Result<(), Refusal> {
-        self.check_sidecar(edge, kept)
-            .or_else(|(field, reason)| refuse(format!("{path}.{field}"), reason))?;
+    ) -> Result<(), ConfigError> {
+        self.check_sidecar(edge, kept).or_else(|ConfigError { path: field, message: reason }| {
+            refuse(format!("{path}.{field}"), reason)
+        })?;
         self.check_balance_by(edge, kept).or_else(|reason| refuse(format!("{path}.balance_by"), reason))?;
         let kept = kept.get(&edge.to);
         kept.map_or(Ok(()), |kept| connections::check_pooled_call(path, edge, kept))?;
@@ -318,7 +319,7 @@ impl Service {
         edge: &Edge,
         spec: &ServiceSpec,
         kept: Option<&Connections>,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), ConfigError> {
         if edge.connect_timeout.is_none() && kept.is_none() {
             let reason = "required, because closed connections must be reopened";
             if edge.idle_timeout.is_some() {
@@ -367,7 +368,7 @@ impl Service {
         Err(reason.into())
     }
 
-    fn check_policies(&self, path: &str, edge: &Edge) -> Result<(), Refusal> {
+    fn check_policies(&self, path: &str, edge: &Edge) -> Result<(), ConfigError> {
         if let Some(delay) = &edge.delay {
             delay.validate().or_else(|reason| refuse(format!("{path}.delay"), reason))?;
         }
@@ -389,7 +390,7 @@ impl Service {
     }
 }
 
-fn check_cores(path: &str, cores: Option<Cores>) -> Result<(), Refusal> {
+fn check_cores(path: &str, cores: Option<Cores>) -> Result<(), ConfigError> {
     if cores.is_some_and(|cores| cores.count == 0) {
         return refuse(format!("{path}.cores"), "count: at least 1");
     }
@@ -401,7 +402,7 @@ fn check_cores(path: &str, cores: Option<Cores>) -> Result<(), Refusal> {
     Ok(())
 }
 
-fn check_pauses(path: &str, pauses: &Pauses) -> Result<(), Refusal> {
+fn check_pauses(path: &str, pauses: &Pauses) -> Result<(), ConfigError> {
     pauses.interval.validate().or_else(|reason| refuse(format!("{path}.interval"), reason))?;
     pauses.duration.validate().or_else(|reason| refuse(format!("{path}.duration"), reason))?;
     let (Some(every), Some(lasts)) = (pauses.interval.mean(), pauses.duration.mean()) else { return Ok(()) };

@@ -1,6 +1,8 @@
 //! Validation of a service's settings for the platform. Paths in errors are relative to the service.
 
-use super::{Refusal, refuse};
+use sim_core::ConfigError;
+
+use super::refuse;
 use crate::services::settings::platform::autoscaling::{Autoscale, Level};
 use crate::services::settings::platform::pod::Check;
 use crate::services::settings::platform::resources::HEARTBEAT_INTERVAL;
@@ -14,7 +16,7 @@ pub(in crate::services) fn check_platform(
     graph: &Service,
     name: &str,
     spec: &ServiceSpec,
-) -> Result<(), Refusal> {
+) -> Result<(), ConfigError> {
     if let Some(autoscale) = &spec.autoscale {
         check_autoscale(spec, autoscale)?;
         let mut subscriptions = graph.topics.values().flat_map(|topic| &topic.subscriptions);
@@ -39,7 +41,7 @@ pub(in crate::services) fn check_platform(
     }
 }
 
-fn check_autoscale(spec: &ServiceSpec, autoscale: &Autoscale) -> Result<(), Refusal> {
+fn check_autoscale(spec: &ServiceSpec, autoscale: &Autoscale) -> Result<(), ConfigError> {
     autoscale.validate().or_else(|(field, reason)| refuse(format!("autoscale.{field}"), reason))?;
     if spec.instances > autoscale.max {
         return refuse("instances", format!("at most autoscale.max ({})", autoscale.max));
@@ -58,7 +60,7 @@ fn check_autoscale(spec: &ServiceSpec, autoscale: &Autoscale) -> Result<(), Refu
     Ok(())
 }
 
-fn check_lifecycle(spec: &ServiceSpec) -> Result<(), Refusal> {
+fn check_lifecycle(spec: &ServiceSpec) -> Result<(), ConfigError> {
     for (name, probe, stops) in [
         ("liveness", &spec.liveness, true),
         ("readiness", &spec.readiness, false),
@@ -93,7 +95,7 @@ fn check_lifecycle(spec: &ServiceSpec) -> Result<(), Refusal> {
     Ok(())
 }
 
-fn check_route(path: &str, spec: &ServiceSpec, route: &str) -> Result<(), Refusal> {
+fn check_route(path: &str, spec: &ServiceSpec, route: &str) -> Result<(), ConfigError> {
     if spec.routes.contains_key(route) {
         return Ok(());
     }
@@ -102,7 +104,7 @@ fn check_route(path: &str, spec: &ServiceSpec, route: &str) -> Result<(), Refusa
     refuse(path, format!("the service has no route \"{route}\"{others}"))
 }
 
-fn check_cpu(spec: &ServiceSpec) -> Result<(), Refusal> {
+fn check_cpu(spec: &ServiceSpec) -> Result<(), ConfigError> {
     let (request, limit) =
         (spec.requests.and_then(|requests| requests.cpu), spec.limits.and_then(|limits| limits.cpu));
     for (field, cores) in [("requests.cpu", request), ("limits.cpu", limit)] {
@@ -125,7 +127,7 @@ fn check_cpu(spec: &ServiceSpec) -> Result<(), Refusal> {
     }
 }
 
-fn check_memory(spec: &ServiceSpec) -> Result<(), Refusal> {
+fn check_memory(spec: &ServiceSpec) -> Result<(), ConfigError> {
     let needs_use = "requires the memory use, such as `memory: (base: \"200MiB\", per_request: \"1MiB\")`";
     let (limit, request) = (spec.limits.and_then(|limits| limits.memory), spec.memory_request());
     let rule = spec.autoscale.as_ref().map(|scale| &scale.rule);

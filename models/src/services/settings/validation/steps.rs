@@ -1,6 +1,8 @@
 //! Validation of a service's steps.
 
-use super::{MIN_INTERVAL, Refusal, refuse};
+use sim_core::ConfigError;
+
+use super::{MIN_INTERVAL, refuse};
 use crate::services::settings::flow::validate_weights;
 use crate::services::settings::{Service, ServiceSpec, Step, WaitOrder};
 
@@ -13,7 +15,7 @@ const ATTEMPTS_MAX: u32 = 1_000;
 
 impl Service {
     /// Rejects a service whose instructions or edges might not fit their 16-bit indexes.
-    pub(in crate::services) fn check_size(&self, path: &str, name: &str) -> Result<(), Refusal> {
+    pub(in crate::services) fn check_size(&self, path: &str, name: &str) -> Result<(), ConfigError> {
         let spec = &self.services[name];
         let mut size = 16 * spec.jobs.len() + 2 * spec.routes.len();
         self.for_each_step(&mut |service, step| {
@@ -37,7 +39,7 @@ impl Service {
         spec: &ServiceSpec,
         path: &str,
         steps: &[Step],
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), ConfigError> {
         for (i, step) in steps.iter().enumerate() {
             let at = format!("{path}[{i}]");
             match step {
@@ -112,7 +114,7 @@ impl Service {
 }
 
 /// Validates a service's pools and locks.
-pub(in crate::services) fn check_resources(path: &str, spec: &ServiceSpec) -> Result<(), Refusal> {
+pub(in crate::services) fn check_resources(path: &str, spec: &ServiceSpec) -> Result<(), ConfigError> {
     for (name, pool) in &spec.pools {
         let path = format!("{path}.pools[\"{name}\"]");
         if spec.locks.contains_key(name) {
@@ -129,7 +131,7 @@ pub(in crate::services) fn check_resources(path: &str, spec: &ServiceSpec) -> Re
 }
 
 /// Validates a step that changes a request's course, but not the steps within it.
-fn check_control(spec: &ServiceSpec, at: &str, step: &Step) -> Result<(), Refusal> {
+fn check_control(spec: &ServiceSpec, at: &str, step: &Step) -> Result<(), ConfigError> {
     match step {
         Step::OneOf(choices) => {
             validate_weights(choices).or_else(|reason| refuse(at, format!("OneOf: {reason}")))
@@ -171,7 +173,7 @@ fn check_control(spec: &ServiceSpec, at: &str, step: &Step) -> Result<(), Refusa
 }
 
 /// Validates a loop that runs `steps` this many `times`.
-pub(in crate::services) fn check_rounds(at: &str, times: f64, steps: &[Step]) -> Result<(), Refusal> {
+pub(in crate::services) fn check_rounds(at: &str, times: f64, steps: &[Step]) -> Result<(), ConfigError> {
     match times * steps.iter().map(rounds).fold(1.0, f64::max) {
         rounds if rounds > ROUNDS_MAX => refuse(
             at,

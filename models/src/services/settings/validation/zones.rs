@@ -1,13 +1,13 @@
 //! Checks the zones that a graph's own settings name.
 
-use sim_core::NetworkConfig;
 use sim_core::faults::target::unknown_name_error;
+use sim_core::{ConfigError, NetworkConfig};
 
-use super::{Refusal, refuse};
+use super::refuse;
 use crate::services::settings::Service;
 
 impl Service {
-    pub(crate) fn check_zones(&self, network: &NetworkConfig) -> Result<(), Refusal> {
+    pub(crate) fn check_zones(&self, network: &NetworkConfig) -> Result<(), ConfigError> {
         let Some(topology) = &network.topology else { return Ok(()) };
         let check = |path: String, zone: &str| match topology.find_zone(zone) {
             Some(_) => Ok(()),

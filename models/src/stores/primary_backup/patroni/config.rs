@@ -1,7 +1,7 @@
 //! Patroni's settings, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
-use sim_core::{Bytes, Describe, SimDuration};
+use sim_core::{Bytes, ConfigError, Describe, SimDuration};
 
 /// PostgreSQL 15 under Patroni 3.0.2, with etcd's v2 API as the distributed configuration store (DCS).
 ///
@@ -111,7 +111,7 @@ impl Patroni {
     }
 
     /// Checks the settings against the number of nodes. Returns the invalid field and the reason.
-    pub(super) fn check(&self, nodes: u32) -> Result<(), (String, String)> {
+    pub(super) fn check(&self, nodes: u32) -> Result<(), ConfigError> {
         let (nodes_min, why) = if self.is_strict() {
             (3, " for a primary, its synchronous standby and the DCS")
         } else {
@@ -127,7 +127,7 @@ impl Patroni {
         ];
         match minimums.iter().find(|(_, found, min, _)| found < min) {
             Some((field, found, min, why)) => {
-                Err(((*field).to_string(), format!("at least {min}{why}, found {found}")))
+                Err(ConfigError::new(*field, format!("at least {min}{why}, found {found}")))
             }
             None => Ok(()),
         }

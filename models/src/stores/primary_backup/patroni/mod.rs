@@ -23,7 +23,9 @@ mod synchronous;
 use std::sync::Arc;
 
 use sim_core::nodes::Hosting;
-use sim_core::{Call, Context, EpochName, NodeGroup, Peer, RoleClass, SimDuration, Terminology, Time};
+use sim_core::{
+    Call, ConfigError, Context, EpochName, NodeGroup, Peer, RoleClass, SimDuration, Terminology, Time,
+};
 
 use super::config::{Commit, Fencing, Replication};
 use super::database::{Database, NodeConfig};
@@ -31,10 +33,9 @@ use super::view;
 use crate::interface::capabilities::{
     Capabilities, Infrastructure, RoleWords, Sizing, StartUpWait, own_names,
 };
+use crate::interface::hooks::{Hooks, built_in_hooks};
 use crate::interface::surviving_writes::SurvivingWrites;
-use crate::interface::{
-    Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary, built_in_model,
-};
+use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary};
 use agent::Agent;
 pub use config::Patroni;
 use dcs::{Dcs, Keys};
@@ -46,7 +47,6 @@ type Ctx<'a> = Context<'a, Message, Timer>;
 
 sim_core::node_kinds! {
     /// A node of a Patroni cluster.
-    #[non_exhaustive]
     pub enum PatroniNode {
         /// Patroni and PostgreSQL.
         Member(Agent),
@@ -54,7 +54,6 @@ sim_core::node_kinds! {
         Dcs(Dcs),
     }
     /// Boot configuration for each kind of `PatroniNode`.
-    #[non_exhaustive]
     pub enum PatroniNodeConfig;
     messages Message, timers Timer;
 }
@@ -94,8 +93,14 @@ impl Model for Patroni {
     });
 
     const REPLICATED: bool = true;
+    const HOOKS: Hooks<Self> = Hooks {
+        node_count: Some(NodeCount::DATABASES),
+        capabilities: Self::capabilities,
+        start_up_wait: Self::start_up_wait,
+        ..built_in_hooks!(Patroni)
+    };
 
-    fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)
     }
 
@@ -115,8 +120,6 @@ impl Model for Patroni {
     fn offers(&self, call: &Call) -> bool {
         crate::kit::KvStore::offers(call)
     }
-
-    const NODE_COUNT: Option<NodeCount> = Some(NodeCount::DATABASES);
 
     /// `stores/knobs.rs` says which settings are left out, and why.
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
@@ -180,13 +183,9 @@ impl Model for Patroni {
             }),
         }
     }
+}
 
-    fn start_up_wait(&self, timer: &Timer) -> Option<StartUpWait> {
-        matches!(timer, Timer::Server).then_some(StartUpWait::Pause)
-    }
-
-    built_in_model!();
-
+impl Patroni {
     fn capabilities(&self) -> Capabilities<'_> {
         Capabilities {
             sizing: Some(self),
@@ -194,6 +193,10 @@ impl Model for Patroni {
             infrastructure: Some(self),
             ..Capabilities::default()
         }
+    }
+
+    fn start_up_wait(&self, timer: &Timer) -> Option<StartUpWait> {
+        matches!(timer, Timer::Server).then_some(StartUpWait::Pause)
     }
 }
 

@@ -1,5 +1,7 @@
 //! Tests of the architecture: the arrows between crates and between modules.
 
+mod exported;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,0 +1,74 @@
+//! The engine's hooks into a model, beyond what a protocol's author needs.
+
+use std::ops::ControlFlow;
+
+use sim_core::{ConfigError, NetworkConfig, Node, Time, Violation, World};
+
+use super::capabilities::{Capabilities, Probes, StartUpWait};
+use super::runnable::Runnable;
+use super::{Model, NodeCount};
+
+/// The value of `Model::HOOKS`. A model names the hooks that it has, and takes the others from [`Hooks::NONE`].
+pub struct Hooks<M: Model> {
+    pub capabilities: fn(&M) -> Capabilities<'_>,
+    pub probes: fn(&M) -> Probes<'_, M::Node>,
+    /// Returns how a timer delays the first service of a new cluster, if it does.
+    pub start_up_wait: fn(&M, &Timer<M>) -> Option<StartUpWait>,
+    /// Checks the settings against the network. An error's path is below the model's settings.
+    pub check_network: fn(&M, &NetworkConfig) -> Result<(), ConfigError>,
+    /// The setting that counts the model's main kind of node. Squall derives `cluster.nodes` from it and from the
+    /// capability `Sizing`.
+    pub node_count: Option<NodeCount>,
+    /// An event loop for the builds that have none for each model. The function must not be generic.
+    pub fast_loop: Option<Loop<M>>,
+    /// False if the engine takes so little of a run's time that the model needs no event loop of its own.
+    pub has_typed_loop: bool,
+    /// Returns the model's hot code. The default compiles in the crate that registers the model.
+    pub runnable: fn(&M) -> &dyn Runnable,
+}
+
+/// An event loop for the model `M`. It runs until the given time, and checks the invariants if it gets any.
+pub type Loop<M> =
+    fn(&mut World<<M as Model>::Node>, Time, Option<&mut <M as Model>::Invariants>) -> ControlFlow<Violation>;
+
+type Timer<M> = <<M as Model>::Node as Node>::Timer;
+
+impl<M: Model> Hooks<M> {
+    pub const NONE: Hooks<M> = Hooks {
+        capabilities: |_| Capabilities::default(),
+        probes: |_| Probes::default(),
+        start_up_wait: |_, _| None,
+        check_network: |_, _| Ok(()),
+        node_count: None,
+        fast_loop: None,
+        has_typed_loop: true,
+        runnable: |model| model,
+    };
+}
+
+/// [`Hooks::NONE`] for a model of this crate. Its hot code then compiles here, for speed, and not in the caller's crate.
+macro_rules! built_in_hooks {
+    ($model:ty) => {{
+        #[inline(never)]
+        fn runnable(model: &$model) -> &dyn $crate::interface::runnable::Runnable {
+            model
+        }
+        Hooks { runnable, ..Hooks::NONE }
+    }};
+}
+pub(crate) use built_in_hooks;
+
+/// Returns the capabilities of a model.
+pub fn capabilities_of<M: Model>(model: &M) -> Capabilities<'_> {
+    (M::HOOKS.capabilities)(model)
+}
+
+/// Returns the probes of a model.
+pub fn probes_of<M: Model>(model: &M) -> Probes<'_, M::Node> {
+    (M::HOOKS.probes)(model)
+}
+
+/// See [`Hooks::start_up_wait`].
+pub(crate) fn start_up_wait_of<M: Model>(model: &M, timer: &Timer<M>) -> Option<StartUpWait> {
+    (M::HOOKS.start_up_wait)(model, timer)
+}
