@@ -9,7 +9,7 @@ use models::interface::capabilities::{
 };
 use models::interface::exchanges::{Exchanges, Logged, Turn};
 use models::interface::external::External;
-use models::interface::hooks::Hooks;
+use models::interface::hooks::ModelHooks;
 use models::interface::{Cluster, Delays, Knob, Model, NodeState, StateView};
 use sim_core::clients::{ClientConfig, Refiner};
 use sim_core::engine::nodes::any_node::{AnyMessage, AnyTimer};
@@ -58,11 +58,11 @@ impl Model for Program {
 
     const NAME: &'static str = "Program";
     const SUMMARY: &'static str = "your own program, in any language, that speaks Maelstrom's protocol";
-    const HOOKS: Hooks<Self> = Hooks {
+    const HOOKS: ModelHooks<Self> = ModelHooks {
         has_typed_loop: false,
         capabilities: Self::capabilities,
         probes: Self::probes,
-        ..Hooks::NONE
+        ..ModelHooks::NONE
     };
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Arc<Session>>> {
@@ -88,7 +88,7 @@ impl Model for Program {
     }
 
     fn validate_versions(&self) -> Result<(), ConfigError> {
-        Err(("bin".into(), "all nodes run the same program; remove `cluster.versions`".into()))
+        Err(ConfigError::new("bin", "all nodes run the same program; remove `cluster.versions`"))
     }
 
     fn time_passes(&self, delays: &Delays) -> bool {
@@ -128,7 +128,7 @@ impl ClientRules for Program {
             {
                 let reason =
                     format!("node {node} hosts the services; the programs are 0 to {}", cluster.nodes - 1);
-                return Err((format!("clients[{index}].routing"), reason));
+                return Err(ConfigError::new(format!("clients[{index}].routing"), reason));
             }
         }
         Ok(())

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sim_core::nodes::hooks::Hooks;
+use sim_core::nodes::hooks::NodeHooks;
 use sim_core::types::vocabulary::ANY_KIND;
 use sim_core::{Context, Node, PayloadItem, Peer, Reply, Request, Value};
 
@@ -30,11 +30,11 @@ impl Node for ProgramNode {
     type Timer = Timer;
 
     const MESSAGE_KINDS: &'static [&'static str] = &[ANY_KIND];
-    const HOOKS: Hooks<Self> = Hooks {
+    const HOOKS: NodeHooks<Self> = NodeHooks {
         // See `latency-for` in Maelstrom's net.clj.
         delays_loopback: true,
         managed_nodes: Self::managed_nodes,
-        ..Hooks::NONE
+        ..NodeHooks::NONE
     };
 
     fn boot(session: &Arc<Session>, ctx: &mut Context<'_, Message, Timer>) -> ProgramNode {

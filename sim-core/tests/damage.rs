@@ -2,7 +2,7 @@
 
 use sim_core::engine::WorldConfig;
 use sim_core::faults::{Fault, FaultKind, FaultSpec, StallScope, Trigger, TriggerCondition};
-use sim_core::nodes::hooks::Hooks;
+use sim_core::nodes::hooks::NodeHooks;
 use sim_core::{
     Bytes, Context, Crash, Distribution, LinkConfig, Node, Peer, Ratio, SimDuration, SyncId, SyncResult,
     Target, Time, World,
@@ -136,8 +136,8 @@ impl Node for Host {
     type Config = ();
     type Message = ();
     type Timer = ();
-    const HOOKS: Hooks<Self> =
-        Hooks { has_machine: true, on_delegated_fault: Self::on_delegated_fault, ..Hooks::NONE };
+    const HOOKS: NodeHooks<Self> =
+        NodeHooks { has_machine: true, on_delegated_fault: Self::on_delegated_fault, ..NodeHooks::NONE };
 
     fn boot((): &(), ctx: &mut Context<'_, (), ()>) -> Host {
         ctx.log(format!("node {} is up", ctx.me().index()));

@@ -4,7 +4,7 @@ use std::error::Error;
 use std::fmt::Debug;
 
 use models::interface::capabilities::Capabilities;
-use models::interface::hooks::Hooks;
+use models::interface::hooks::ModelHooks;
 use models::interface::{Cluster, Knob, Model, NodeState, StateView};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -99,7 +99,7 @@ impl<S: Service> Model for Tokio<S> {
 
     const NAME: &'static str = S::NAME;
     const SUMMARY: &'static str = S::SUMMARY;
-    const HOOKS: Hooks<Self> = Hooks { capabilities: Self::capabilities, ..Hooks::NONE };
+    const HOOKS: ModelHooks<Self> = ModelHooks { capabilities: Self::capabilities, ..ModelHooks::NONE };
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Setup<S>>> {
         let groups = self.0.groups(cluster.nodes);

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use models::interface::capabilities::Capabilities;
-use models::interface::hooks::Hooks;
+use models::interface::hooks::ModelHooks;
 use models::interface::{Cluster, Model, NodeState, StateView};
 use scenarios::format::schema::registry;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -116,7 +116,7 @@ impl<N: Node + Debug + 'static> Model for TestNodes<N> {
 
     const NAME: &'static str = "TestNodes";
     const SUMMARY: &'static str = "the nodes of a test";
-    const HOOKS: Hooks<Self> = Hooks { capabilities: Self::capabilities, ..Hooks::NONE };
+    const HOOKS: ModelHooks<Self> = ModelHooks { capabilities: Self::capabilities, ..ModelHooks::NONE };
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<N::Config>> {
         cluster.alike((self.nodes.config)())

@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 
-use models::interface::hooks::Hooks;
+use models::interface::hooks::ModelHooks;
 use models::interface::{Cluster, Model};
 use scenarios::format::schema::registry;
 use scenarios::format::validated::ValidScenario;
@@ -28,14 +28,13 @@ impl Model for Quick {
     type Invariants = NoDozen;
     const NAME: &'static str = "Quick";
     const SUMMARY: &'static str = "nodes that know the answer";
-        world.run(until, &mut invariants)
-    });
-    const HOOKS: Hooks<Self> = Hooks {
-fast_loop: Some(|world, until, mut invariants| {
-        HAS_LOOPED.set(true),
-..Hooks::NONE
+    const HOOKS: ModelHooks<Self> = ModelHooks {
+        fast_loop: Some(|world, until, mut invariants| {
+            HAS_LOOPED.set(true);
+            world.run(until, &mut invariants)
+        }),
+        ..ModelHooks::NONE
     };
-
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<i64>> {
         cluster.alike(self.answer)

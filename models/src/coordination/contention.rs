@@ -7,12 +7,12 @@
 //! of each accepted one. The nodes generate the load themselves, without clients.
 
 use serde::{Deserialize, Serialize};
-use sim_core::nodes;
 use sim_core::nodes::Connections;
+use sim_core::nodes::hooks::NodeHooks;
 use sim_core::policy::backoff::Backoff;
 use sim_core::{Call, ConfigError, Context, Describe, Node, NodeGroup, Peer, SimDuration};
 
-use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
 
 /// Contention for one row under optimistic concurrency.
@@ -52,7 +52,7 @@ impl Node for ContentionNode {
     type Config = Contention;
     type Message = Message;
     type Timer = ();
-    const HOOKS: nodes::hooks::Hooks<Self> = nodes::hooks::Hooks::over(Connections::PER_CALL);
+    const HOOKS: NodeHooks<Self> = NodeHooks::over(Connections::PER_CALL);
 
     fn boot(config: &Contention, ctx: &mut Ctx<'_>) -> ContentionNode {
         if ctx.me() != ROW {
@@ -101,7 +101,7 @@ impl Model for Contention {
         marks: &["accepted", "write"],
         messages: <ContentionNode as Node>::MESSAGE_KINDS,
     });
-    const HOOKS: Hooks<Self> = built_in_hooks!(Contention);
+    const HOOKS: ModelHooks<Self> = built_in_hooks!(Contention);
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         if cluster.nodes < 2 {

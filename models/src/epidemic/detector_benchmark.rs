@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::{Call, ConfigError, Context, Describe, Node, NodeGroup, Peer, SimDuration};
 
 use crate::interface::facts::{Beliefs, Heartbeats};
-use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
 use crate::kit::detector::{Detector, PeerMonitor};
 
@@ -175,7 +175,7 @@ impl Model for Detectors {
 
     const WORDS: Option<Vocabulary> =
         Some(Vocabulary { roles: &[], marks: &["suspected", "trusted again"], messages: &["heartbeat"] });
-    const HOOKS: Hooks<Self> = built_in_hooks!(Detectors);
+    const HOOKS: ModelHooks<Self> = built_in_hooks!(Detectors);
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         if self.interval == SimDuration::ZERO {

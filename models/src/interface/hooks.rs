@@ -8,8 +8,8 @@ use super::capabilities::{Capabilities, Probes, StartUpWait};
 use super::runnable::Runnable;
 use super::{Model, NodeCount};
 
-/// The value of `Model::HOOKS`. A model names the hooks that it has, and takes the others from [`Hooks::NONE`].
-pub struct Hooks<M: Model> {
+/// The value of `Model::HOOKS`. A model names the hooks that it has, and takes the others from [`ModelHooks::NONE`].
+pub struct ModelHooks<M: Model> {
     pub capabilities: fn(&M) -> Capabilities<'_>,
     pub probes: fn(&M) -> Probes<'_, M::Node>,
     /// Returns how a timer delays the first service of a new cluster, if it does.
@@ -33,8 +33,8 @@ pub type Loop<M> =
 
 type Timer<M> = <<M as Model>::Node as Node>::Timer;
 
-impl<M: Model> Hooks<M> {
-    pub const NONE: Hooks<M> = Hooks {
+impl<M: Model> ModelHooks<M> {
+    pub const NONE: ModelHooks<M> = ModelHooks {
         capabilities: |_| Capabilities::default(),
         probes: |_| Probes::default(),
         start_up_wait: |_, _| None,
@@ -46,14 +46,14 @@ impl<M: Model> Hooks<M> {
     };
 }
 
-/// [`Hooks::NONE`] for a model of this crate. Its hot code then compiles here, for speed, and not in the caller's crate.
+/// [`ModelHooks::NONE`] for a model of this crate. Its hot code then compiles here, for speed, and not in the caller's crate.
 macro_rules! built_in_hooks {
     ($model:ty) => {{
         #[inline(never)]
         fn runnable(model: &$model) -> &dyn $crate::interface::runnable::Runnable {
             model
         }
-        Hooks { runnable, ..Hooks::NONE }
+        ModelHooks { runnable, ..ModelHooks::NONE }
     }};
 }
 pub(crate) use built_in_hooks;
@@ -68,7 +68,7 @@ pub fn probes_of<M: Model>(model: &M) -> Probes<'_, M::Node> {
     (M::HOOKS.probes)(model)
 }
 
-/// See [`Hooks::start_up_wait`].
+/// See [`ModelHooks::start_up_wait`].
 pub(crate) fn start_up_wait_of<M: Model>(model: &M, timer: &Timer<M>) -> Option<StartUpWait> {
     (M::HOOKS.start_up_wait)(model, timer)
 }

@@ -30,7 +30,7 @@ use sim_core::{
 
 pub use sim_core::Vocabulary;
 
-use hooks::Hooks;
+use hooks::ModelHooks;
 pub use knob::Knob;
 pub use node_count::NodeCount;
 use spans::SpanKind;
@@ -275,7 +275,7 @@ pub trait Model:
 
     /// The hooks that only Squall's own models use.
     #[doc(hidden)]
-    const HOOKS: Hooks<Self> = Hooks::NONE;
+    const HOOKS: ModelHooks<Self> = ModelHooks::NONE;
 }
 
 /// The time at which a node is inspected, with the node's clock for converting it to local time.

@@ -39,7 +39,7 @@ use crate::interface::capabilities::{
 };
 use crate::interface::deadlock::Deadlocks;
 use crate::interface::exchanges::{Exchanges, Turn, Wait};
-use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::spans::{SpanKind, TraceDetails};
 use crate::interface::surviving_writes::SurvivingWrites;
 use crate::interface::{Cluster, Delays, Model, NodeState, StateView, Vocabulary};
@@ -61,7 +61,7 @@ impl Model for Service {
     const SUMMARY: &'static str =
         "a graph of services with queues, policies and balancers; RED, USE and traces are measured";
     const WORDS: Option<Vocabulary> = Some(vocabulary::WORDS);
-    const HOOKS: Hooks<Self> = Hooks {
+    const HOOKS: ModelHooks<Self> = ModelHooks {
         capabilities: Self::capabilities,
         probes: Self::probes,
         check_network: Self::check_network,

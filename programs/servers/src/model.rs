@@ -7,7 +7,7 @@ use models::interface::capabilities::{
     Capabilities, ClientRules, FaultWarnings, LiveNodes, Probes, ReadinessProbe, TotalsProbe,
 };
 use models::interface::external::{External, Unfinished};
-use models::interface::hooks::Hooks;
+use models::interface::hooks::ModelHooks;
 use models::interface::{Cluster, Delays, Knob, Model, NodeState, StateView};
 use programs::config::Program;
 use programs::consent;
@@ -56,11 +56,11 @@ impl Model for Servers {
     const NAME: &'static str = "Servers";
     const SUMMARY: &'static str =
         "real servers, such as etcd, Redis or PostgreSQL, on a simulated network and disk";
-    const HOOKS: Hooks<Self> = Hooks {
+    const HOOKS: ModelHooks<Self> = ModelHooks {
         has_typed_loop: false,
         capabilities: Self::capabilities,
         probes: Self::probes,
-        ..Hooks::NONE
+        ..ModelHooks::NONE
     };
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Arc<Session>>> {

@@ -12,7 +12,7 @@ pub struct Connections {
     pub reports_resets: bool,
     /// A node stays down for the duration of a `Restart`, although it reports no resets and has no planned stop.
     pub stays_down: bool,
-    /// Messages to which `Hooks::transit` gives the same connection keep their order.
+    /// Messages to which `NodeHooks::transit` gives the same connection keep their order.
     pub keeps_order: bool,
 }
 

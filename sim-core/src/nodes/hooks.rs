@@ -4,9 +4,9 @@ use super::{Connections, Node, Tcp, Transit, UserNodes};
 use crate::types::peer::Peer;
 use crate::types::time::{SimDuration, Time};
 
-/// The value of `Node::HOOKS`. A node names the hooks that it has, and takes the others from [`Hooks::NONE`].
+/// The value of `Node::HOOKS`. A node names the hooks that it has, and takes the others from [`NodeHooks::NONE`].
 #[expect(clippy::type_complexity, reason = "a hook is plainest with its signature in place")]
-pub struct Hooks<N: Node> {
+pub struct NodeHooks<N: Node> {
     /// The connections between the nodes, from which `Node::CONNECTED` and `Node::CONNECTIONS` take their defaults.
     pub transport: Connections,
     /// Returns the connections of a run. Only a node that embeds the protocols which its configuration selects has this.
@@ -50,9 +50,9 @@ pub struct Hooks<N: Node> {
     pub heap_bytes: fn(&N) -> usize,
 }
 
-impl<N: Node> Hooks<N> {
+impl<N: Node> NodeHooks<N> {
     /// A node that sends datagrams, and has no hook.
-    pub const NONE: Hooks<N> = Hooks {
+    pub const NONE: NodeHooks<N> = NodeHooks {
         transport: Connections::NONE,
         connections: |_| Connections {
             drops_duplicates: N::CONNECTED,
@@ -77,7 +77,7 @@ impl<N: Node> Hooks<N> {
 
     /// Returns the hooks of a node that only declares its connections.
     #[must_use]
-    pub const fn over(transport: Connections) -> Hooks<N> {
-        Hooks { transport, ..Hooks::NONE }
+    pub const fn over(transport: Connections) -> NodeHooks<N> {
+        NodeHooks { transport, ..NodeHooks::NONE }
     }
 }

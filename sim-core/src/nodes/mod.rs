@@ -28,7 +28,7 @@ use crate::types::vocabulary::Vocabulary;
 pub use connections::{Connections, Tcp};
 pub use context::{Context, ScheduledWork};
 pub use effect::{Effect, Status};
-use hooks::Hooks;
+use hooks::NodeHooks;
 pub use hosting::{Hosting, Sidecars};
 use payload::PayloadItem;
 pub use request::{Reply, Request, RequestId, Token};
@@ -204,5 +204,5 @@ pub trait Node: Sized {
 
     /// The hooks that only Squall's own nodes use.
     #[doc(hidden)]
-    const HOOKS: Hooks<Self> = Hooks::NONE;
+    const HOOKS: NodeHooks<Self> = NodeHooks::NONE;
 }

@@ -129,9 +129,9 @@ macro_rules! node_kinds {
                 match self { $(Self::$kind(node) => node.resets(send)),+ }
             }
 
-            const HOOKS: $crate::nodes::hooks::Hooks<Self> = $crate::nodes::hooks::Hooks {
+            const HOOKS: $crate::nodes::hooks::NodeHooks<Self> = $crate::nodes::hooks::NodeHooks {
                 heap_bytes: |node| match node { $(Self::$kind(node) => (<$node as $crate::Node>::HOOKS.heap_bytes)(node)),+ },
-                ..$crate::nodes::hooks::Hooks::NONE
+                ..$crate::nodes::hooks::NodeHooks::NONE
             };
 
             fn progress(&self) -> u64 {

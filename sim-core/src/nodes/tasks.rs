@@ -65,7 +65,7 @@ pub enum Command {
     Crash(crate::faults::Crash),
     /// Ends a [`Command::Crash`].
     Boot,
-    /// Calls `Hooks::on_delegated_fault`.
+    /// Calls `NodeHooks::on_delegated_fault`.
     Wake,
 }
 

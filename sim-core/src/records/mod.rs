@@ -105,7 +105,7 @@ pub struct Record {
     /// The number of delays of async tasks that nodes have reported. A stored run has only the resulting caveat.
     #[doc(hidden)]
     pub task_delays: u64,
-    /// See `Hooks::lasting_nodes`. A stored run lacks it.
+    /// See `NodeHooks::lasting_nodes`. A stored run lacks it.
     #[doc(hidden)]
     pub lasting_nodes: u32,
     /// The cost of the run in the currency of the scenario's prices. `None` if the scenario has no prices.
@@ -122,7 +122,7 @@ pub struct Record {
     pub(crate) epoch_name: Option<EpochName>,
     /// The first node of each group, with the length of the group's name. `None` unless the engine wrote the record.
     pub(crate) group_starts: Option<Vec<(Peer, usize)>>,
-    /// See `Hooks::managed_nodes`.
+    /// See `NodeHooks::managed_nodes`.
     pub(crate) managed_nodes: u32,
     /// The lists for which the history has stand-ins, in the order of their replies.
     pub(crate) shared_lists: Vec<SharedList>,

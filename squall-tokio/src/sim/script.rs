@@ -10,7 +10,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use models::interface::capabilities::Capabilities;
-use models::interface::hooks::Hooks;
+use models::interface::hooks::ModelHooks;
 use models::interface::{Cluster, Knob, Model};
 use serde::{Deserialize, Serialize};
 use sim_core::types::describe::Shape;
@@ -208,8 +208,8 @@ impl Model for TestHosts {
 
     const NAME: &'static str = <TestHosts as Service>::NAME;
     const SUMMARY: &'static str = "the hosts and clients of a test";
-    const HOOKS: Hooks<Self> =
-        Hooks { has_typed_loop: false, capabilities: Self::capabilities, ..Hooks::NONE };
+    const HOOKS: ModelHooks<Self> =
+        ModelHooks { has_typed_loop: false, capabilities: Self::capabilities, ..ModelHooks::NONE };
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Setup<TestHosts>>> {
         let Script { names, clients, .. } = self.script();

@@ -31,7 +31,7 @@ use sim_core::{Call, ConfigError, EpochName, Node, NodeGroup, Peer, RoleClass, T
 
 use crate::consensus::knobs::{majorities, random_timeout};
 use crate::interface::capabilities::{Probes, StartUpWait};
-use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary};
 pub use config::{Bug, Paxos, Proposers, Reads};
 pub use invariants::Invariants;
@@ -59,8 +59,8 @@ impl Model for Paxos {
         ],
         messages: <Server as Node>::MESSAGE_KINDS,
     });
-    const HOOKS: Hooks<Self> =
-        Hooks { probes: Self::probes, start_up_wait: Self::start_up_wait, ..built_in_hooks!(Paxos) };
+    const HOOKS: ModelHooks<Self> =
+        ModelHooks { probes: Self::probes, start_up_wait: Self::start_up_wait, ..built_in_hooks!(Paxos) };
 
     fn check_settings(&self, _: &Cluster) -> Result<(), ConfigError> {
         self.check()

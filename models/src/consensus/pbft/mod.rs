@@ -35,7 +35,7 @@ use std::sync::Arc;
 use sim_core::{Call, ConfigError, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology};
 
 use crate::interface::capabilities::{Capabilities, Probes, Sizing};
-use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
 use crate::interface::{Cluster, Contents, Knob, Model, NodeCount, NodeState, StateView, Vocabulary};
 pub use client::ClientLibrary;
@@ -71,7 +71,7 @@ impl Model for Pbft {
         marks: &["disk failed", "log refused", "state copied", "view begun", "view change started"],
         messages: <Member as Node>::MESSAGE_KINDS,
     });
-    const HOOKS: Hooks<Self> = Hooks {
+    const HOOKS: ModelHooks<Self> = ModelHooks {
         node_count: Some(NodeCount::new(
             "libraries",
             "Number of client libraries, in place of `cluster.nodes`. Default: 1.",

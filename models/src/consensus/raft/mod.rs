@@ -51,7 +51,7 @@ pub use node::{RaftConfig, RaftNode, Role};
 
 use crate::consensus::knobs::{majorities, random_timeout};
 use crate::interface::capabilities::{Capabilities, FaultWarnings, Probes, StartUpWait};
-use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary};
 use message::Timer;
 
@@ -100,7 +100,7 @@ impl Model for Raft {
         "Raft consensus under a replicated key-value store (Ongaro & Ousterhout 2014)";
 
     const WORDS: Option<Vocabulary> = Some(WORDS);
-    const HOOKS: Hooks<Self> = Hooks {
+    const HOOKS: ModelHooks<Self> = ModelHooks {
         // The page's engine has no loop for each model, but it judges many seeds of Raft.
         #[cfg(target_family = "wasm")]
         fast_loop: Some(|world, until, invariants| match invariants {

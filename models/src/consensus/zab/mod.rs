@@ -30,7 +30,7 @@ use sim_core::{Call, ConfigError, EpochName, Node, NodeGroup, Peer, RoleClass, T
 
 use crate::consensus::knobs::majorities;
 use crate::interface::capabilities::{Probes, StartUpWait};
-use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary};
 pub use config::{Reads, Zab};
 pub use invariants::Invariants;
@@ -62,8 +62,8 @@ impl Model for Zab {
         ],
         messages: <Server as Node>::MESSAGE_KINDS,
     });
-    const HOOKS: Hooks<Self> =
-        Hooks { probes: Self::probes, start_up_wait: Self::start_up_wait, ..built_in_hooks!(Zab) };
+    const HOOKS: ModelHooks<Self> =
+        ModelHooks { probes: Self::probes, start_up_wait: Self::start_up_wait, ..built_in_hooks!(Zab) };
 
     fn check_settings(&self, _: &Cluster) -> Result<(), ConfigError> {
         self.check()

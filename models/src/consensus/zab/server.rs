@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sim_core::nodes::Connections;
-use sim_core::nodes::hooks::Hooks;
+use sim_core::nodes::hooks::NodeHooks;
 use sim_core::{Context, Node, Operation, PayloadItem, Peer, Reply, Request, RequestId, SyncId, SyncResult};
 
 use super::broadcast::{Following, Leading};
@@ -80,7 +80,7 @@ impl Node for Server {
     type Timer = Timer;
     const MESSAGE_KINDS: &'static [&'static str] = Message::KINDS;
     const ONE_TOKEN: bool = true;
-    const HOOKS: Hooks<Self> = Hooks::over(Connections::RESETS_ONLY);
+    const HOOKS: NodeHooks<Self> = NodeHooks::over(Connections::RESETS_ONLY);
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Server {
         let (mut epochs, mut log) = (Epochs::default(), Log::default());

@@ -18,7 +18,7 @@ use sim_core::observers::recording::StateSnapshot;
 use sim_core::{ConfigError, Disk, Node, NodeGroup, Peer, RoleClass, Terminology};
 
 use crate::interface::capabilities::{Capabilities, ClientRules, Sizing};
-use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::{
     Cluster, Contents, DiskView, Knob, Model, NodeCount, NodeState, StateView, Vocabulary,
 };
@@ -82,7 +82,7 @@ impl Model for LockService {
         marks: &["disk failed", "fenced off", "lease expired", "lock acquired", "lock lost", "log refused"],
         messages: <Member as Node>::MESSAGE_KINDS,
     });
-    const HOOKS: Hooks<Self> = Hooks {
+    const HOOKS: ModelHooks<Self> = ModelHooks {
         node_count: Some(NodeCount::new(
             "workers",
             "Number of workers, in place of `cluster.nodes`. Default: 2.",

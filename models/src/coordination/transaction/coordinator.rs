@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use serde::Serialize;
 use sim_core::nodes::Connections;
-use sim_core::nodes::hooks::Hooks;
+use sim_core::nodes::hooks::NodeHooks;
 use sim_core::{
     Call, Context, Key, Node, PayloadItem, Peer, Reply, Request, RequestId, SyncId, SyncResult, Time, Value,
 };
@@ -67,7 +67,7 @@ impl Node for Coordinator {
     type Message = Message;
     type Timer = Timer;
     const MESSAGE_KINDS: &'static [&'static str] = &MESSAGES;
-    const HOOKS: Hooks<Self> = Hooks::over(Connections::PER_CALL);
+    const HOOKS: NodeHooks<Self> = NodeHooks::over(Connections::PER_CALL);
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Coordinator {
         let (mut open, mut keys) = (BTreeMap::new(), BTreeMap::new());

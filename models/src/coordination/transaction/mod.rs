@@ -33,7 +33,7 @@ use sim_core::{Call, ConfigError, NodeGroup, Peer, RequestId, Terminology};
 
 use crate::consensus::raft::{self, RaftConfig};
 use crate::interface::capabilities::{Capabilities, ClientRules, Sizing};
-use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, StateView, Vocabulary};
 use config::{GROUPS, SERVICES};
 pub use config::{IdempotencyKeys, KeyWritePoint, Protocol, Publish, ReplyPoint, Transactions};
@@ -121,7 +121,7 @@ impl Model for Transactions {
         "orders that several services carry out together: two-phase commit, sagas, outbox, idempotency keys";
 
     const WORDS: Option<Vocabulary> = Some(Vocabulary { roles: &ROLES, marks: &MARKS, messages: &MESSAGES });
-    const HOOKS: Hooks<Self> = Hooks {
+    const HOOKS: ModelHooks<Self> = ModelHooks {
         node_count: Some(NodeCount::new(
             "coordinators",
             "Number of coordinators, in place of `cluster.nodes`. Default: 1.",

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use serde::Serialize;
 use sim_core::collections::FxIndexMap;
 use sim_core::nodes::Connections;
-use sim_core::nodes::hooks::Hooks;
+use sim_core::nodes::hooks::NodeHooks;
 use sim_core::records::shared_list::SharedList;
 use sim_core::{Call, Context, Key, Node, Peer, Reply, Request, RequestId, SyncId, SyncResult, Time, Value};
 
@@ -89,7 +89,7 @@ impl Node for Service {
     type Config = (u32, Arc<NodeConfig>);
     type Message = Message;
     type Timer = Timer;
-    const HOOKS: Hooks<Self> = Hooks::over(Connections::PER_CALL);
+    const HOOKS: NodeHooks<Self> = NodeHooks::over(Connections::PER_CALL);
 
     fn boot((place, shared): &(u32, Arc<NodeConfig>), ctx: &mut Ctx<'_>) -> Service {
         let (mut database, mut events) = (Database::default(), Vec::new());

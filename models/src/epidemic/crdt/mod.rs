@@ -35,7 +35,7 @@ pub(crate) mod types;
 use sim_core::{Call, ConfigError, Node, NodeGroup, Peer, Terminology, Time};
 
 use crate::epidemic::gossip::plumtree::Plumtree;
-use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::{Cluster, Contents, Knob, Model, NodeState, Replicas, StateView, Vocabulary};
 
 pub use config::{Crdt, DeltaMode, Dissemination, Kind};
@@ -68,7 +68,7 @@ impl Model for Crdt {
         ],
         messages: <CrdtNode as Node>::MESSAGE_KINDS,
     });
-    const HOOKS: Hooks<Self> = built_in_hooks!(Crdt);
+    const HOOKS: ModelHooks<Self> = built_in_hooks!(Crdt);
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)

@@ -22,7 +22,7 @@ use crate::epidemic::gossip::rumor::Exchange;
 use crate::epidemic::gossip::{merkle, random_peer};
 use crate::interface::capabilities::Probes;
 use crate::interface::facts::Digest;
-use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
 use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
 use crate::kit::incarnation::{DuplicateFilter, initial_id};
@@ -353,7 +353,7 @@ impl Model for AntiEntropy {
 
     const WORDS: Option<Vocabulary> =
         Some(Vocabulary { roles: &[], marks: &["applied"], messages: &["hashes", "rows"] });
-    const HOOKS: Hooks<Self> = Hooks { probes: Self::probes, ..built_in_hooks!(AntiEntropy) };
+    const HOOKS: ModelHooks<Self> = ModelHooks { probes: Self::probes, ..built_in_hooks!(AntiEntropy) };
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         let fail = |path: &str, reason: &str| Err(ConfigError::new(path, reason));

@@ -13,7 +13,7 @@ use crate::epidemic::swim::config::{Choice, Gossip, Lifeguard, Phases, Suspicion
 use crate::epidemic::swim::formulas;
 use crate::epidemic::swim::node::{NodeConfig, SwimNode};
 use crate::interface::capabilities::Probes;
-use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
 use crate::interface::{Cluster, Model, NodeState, Replicas, StateView, Vocabulary};
 
@@ -121,7 +121,7 @@ impl Model for Memberlist {
         "SWIM membership as HashiCorp's memberlist has it, with its names and defaults";
 
     const WORDS: Option<Vocabulary> = Swim::WORDS;
-    const HOOKS: Hooks<Self> = Hooks { probes: Self::probes, ..built_in_hooks!(Memberlist) };
+    const HOOKS: ModelHooks<Self> = ModelHooks { probes: Self::probes, ..built_in_hooks!(Memberlist) };
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.swim(cluster.nodes).check(cluster).map_err(|ConfigError { path, message }| {

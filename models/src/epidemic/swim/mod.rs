@@ -23,7 +23,7 @@ use std::sync::Arc;
 use sim_core::{Call, ConfigError, NodeGroup, Peer, Terminology, Time};
 
 use crate::interface::capabilities::Probes;
-use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::{Cluster, Knob, Model, NodeState, Replicas, StateView, Vocabulary};
 pub use config::Swim;
 pub use memberlist::Memberlist;
@@ -42,7 +42,7 @@ impl Model for Swim {
         marks: &["declared dead", "refuted"],
         messages: &["ping", "ping-req", "ack", "nack", "gossip", "sync", "state"],
     });
-    const HOOKS: Hooks<Self> = Hooks { probes: Self::probes, ..built_in_hooks!(Swim) };
+    const HOOKS: ModelHooks<Self> = ModelHooks { probes: Self::probes, ..built_in_hooks!(Swim) };
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster)

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use sim_core::nodes::Connections;
-use sim_core::nodes::hooks::Hooks;
+use sim_core::nodes::hooks::NodeHooks;
 use sim_core::{Call, Context, Key, Node, Peer, Reply, Request, RequestId, SimDuration, Time, Value};
 
 use super::NodeConfig;
@@ -73,7 +73,7 @@ impl Node for Application {
     type Config = Arc<NodeConfig>;
     type Message = Message;
     type Timer = Timer;
-    const HOOKS: Hooks<Self> = Hooks::over(Connections::PER_CALL);
+    const HOOKS: NodeHooks<Self> = NodeHooks::over(Connections::PER_CALL);
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Application {
         let mut application = Application {

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sim_core::nodes::Connections;
-use sim_core::nodes::hooks::Hooks;
+use sim_core::nodes::hooks::NodeHooks;
 use sim_core::{Context, Node, PayloadItem, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time};
 
 use super::NodeConfig;
@@ -67,8 +67,8 @@ impl Node for Broker {
     type Timer = Timer;
     const MESSAGE_KINDS: &'static [&'static str] = Message::KINDS;
     // Only clients react to a reset. Brokers and the controller wait until the peer's session expires.
-    const HOOKS: Hooks<Self> =
-        Hooks { transport: Connections::LASTING, heap_bytes: Self::heap_bytes, ..Hooks::NONE };
+    const HOOKS: NodeHooks<Self> =
+        NodeHooks { transport: Connections::LASTING, heap_bytes: Self::heap_bytes, ..NodeHooks::NONE };
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Broker {
         let mut restored = empty_replicas(shared, ctx.me());

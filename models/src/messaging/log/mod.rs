@@ -56,7 +56,7 @@ use sim_core::{
 };
 
 use crate::interface::capabilities::{Capabilities, ClientRules, Sizing};
-use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary};
 use crate::messaging::knobs::{IN_FLIGHT_MAX, SOONER};
 pub use application::Application;
@@ -200,7 +200,7 @@ impl Model for PartitionedLog {
     });
 
     const REPLICATED: bool = true;
-    const HOOKS: Hooks<Self> = Hooks {
+    const HOOKS: ModelHooks<Self> = ModelHooks {
         node_count: Some(NodeCount::BROKERS),
         capabilities: Self::capabilities,
         ..built_in_hooks!(PartitionedLog)

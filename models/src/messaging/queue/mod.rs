@@ -42,7 +42,7 @@ use sim_core::{Call, ConfigError, EpochName, FileId, NodeGroup, Peer, Terminolog
 
 use crate::consensus::raft::{self, RaftConfig};
 use crate::interface::capabilities::{Capabilities, Sizing};
-use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, StateView, Vocabulary};
 use crate::messaging::knobs::SOONER;
 pub use broker::Broker;
@@ -152,7 +152,7 @@ impl Model for TaskQueue {
     const SUMMARY: &'static str = "a queue of tasks with workers: acknowledgements, prefetch, visibility timeouts, mirrors or a quorum (RabbitMQ, SQS)";
 
     const WORDS: Option<Vocabulary> = Some(Vocabulary { roles: &ROLES, marks: &MARKS, messages: &MESSAGES });
-    const HOOKS: Hooks<Self> = Hooks {
+    const HOOKS: ModelHooks<Self> = ModelHooks {
         node_count: Some(NodeCount::BROKERS),
         capabilities: Self::capabilities,
         ..built_in_hooks!(TaskQueue)

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use sim_core::nodes::Connections;
-use sim_core::nodes::hooks::Hooks;
+use sim_core::nodes::hooks::NodeHooks;
 use sim_core::records::shared_list::SharedList;
 use sim_core::{
     Call, Context, Node, Peer, Reply, Request, RequestId, SimDuration, SyncId, SyncResult, Value,
@@ -49,7 +49,7 @@ impl Node for Store {
     type Config = Arc<NodeConfig>;
     type Message = Message;
     type Timer = Timer;
-    const HOOKS: Hooks<Self> = Hooks::over(Connections::PER_CALL);
+    const HOOKS: NodeHooks<Self> = NodeHooks::over(Connections::PER_CALL);
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Store {
         let (mut results, mut seen) = (Vec::new(), BTreeSet::new());

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use sim_core::nodes::Connections;
-use sim_core::nodes::hooks::Hooks;
+use sim_core::nodes::hooks::NodeHooks;
 use sim_core::{Call, Context, Node, Peer, Reply, Request, SimDuration, Time, Value};
 
 use super::NodeConfig;
@@ -56,7 +56,7 @@ impl Node for Worker {
     type Config = Arc<NodeConfig>;
     type Message = Message;
     type Timer = Timer;
-    const HOOKS: Hooks<Self> = Hooks::over(Connections::PER_CALL);
+    const HOOKS: NodeHooks<Self> = NodeHooks::over(Connections::PER_CALL);
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Worker {
         let mut worker = Worker::new(shared, ctx.life(), ctx.now());

@@ -18,7 +18,7 @@ mod wakes;
 use std::hint::cold_path;
 use std::sync::Arc;
 
-use sim_core::nodes::hooks::Hooks;
+use sim_core::nodes::hooks::NodeHooks;
 use sim_core::nodes::{Connections, Tcp, Transit, UserNodes};
 use sim_core::{Node, PayloadItem, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time};
 
@@ -70,7 +70,7 @@ impl Node for ServiceNode {
     type Message = Message;
     type Timer = DbTimer;
     const MESSAGE_KINDS: &'static [&'static str] = WORDS.messages;
-    const HOOKS: Hooks<Self> = Hooks {
+    const HOOKS: NodeHooks<Self> = NodeHooks {
         transport: Connections::PER_CALL,
         connections: Self::connections,
         transit: Self::transit,
@@ -82,7 +82,7 @@ impl Node for ServiceNode {
         watches_machines: Self::watches_machines,
         on_silence: Self::on_silence,
         heap_bytes: Self::heap_bytes,
-        ..Hooks::NONE
+        ..NodeHooks::NONE
     };
 
     fn boot(config: &NodePlan, ctx: &mut Ctx<'_>) -> ServiceNode {

@@ -24,7 +24,7 @@ use sim_core::{Call, ConfigError, EpochName, Node, NodeGroup, Peer, RoleClass, T
 
 use super::copies::show_copies;
 use crate::interface::capabilities::{Capabilities, Sizing};
-use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::{Cluster, Contents, Knob, Model, NodeCount, NodeState, StateView, Vocabulary};
 pub use config::Chain;
 pub use master::Master;
@@ -57,7 +57,7 @@ impl Model for Chain {
         marks: &["disk failed", "log refused", "log rewound", "server added", "server removed"],
         messages: <Member as Node>::MESSAGE_KINDS,
     });
-    const HOOKS: Hooks<Self> = Hooks {
+    const HOOKS: ModelHooks<Self> = ModelHooks {
         node_count: Some(NodeCount::SERVERS),
         capabilities: Self::capabilities,
         ..built_in_hooks!(Chain)

@@ -33,7 +33,7 @@ use std::sync::Arc;
 use sim_core::{Call, ConfigError, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology, Time};
 
 use crate::interface::capabilities::{Capabilities, FaultWarnings, Sizing};
-use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::surviving_writes::SurvivingWrites;
 use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary};
 use crate::kit::lease::{GrantConfig, Rule, Service};
@@ -101,7 +101,7 @@ impl Model for Replication {
     });
 
     const REPLICATED: bool = true;
-    const HOOKS: Hooks<Self> = Hooks {
+    const HOOKS: ModelHooks<Self> = ModelHooks {
         node_count: Some(NodeCount::DATABASES),
         capabilities: Self::capabilities,
         ..built_in_hooks!(Replication)

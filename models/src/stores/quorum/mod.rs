@@ -44,7 +44,7 @@ use sim_core::{
     Call, ConfigError, ConsistencyLevel, Key, Node, NodeGroup, Peer, SimDuration, Terminology, Time,
 };
 
-use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::{Cluster, Knob, Model, NodeState, Replicas, StateView, Vocabulary};
 
 pub use config::{
@@ -109,7 +109,7 @@ impl Model for Quorum {
 
     const LEVELS: bool = true;
     const REPLICATED: bool = true;
-    const HOOKS: Hooks<Self> = built_in_hooks!(Quorum);
+    const HOOKS: ModelHooks<Self> = built_in_hooks!(Quorum);
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         if let config::Placement::Copysets { scatter: scatter @ 10_001.. } = self.placement {

@@ -19,8 +19,8 @@ mod tcp;
 
 use std::sync::Arc;
 
-use sim_core::nodes;
 use sim_core::nodes::Connections;
+use sim_core::nodes::hooks::NodeHooks;
 use sim_core::{
     Call, ConfigError, EpochName, Node, NodeGroup, PayloadItem, Peer, Request, RoleClass, SimDuration,
     SyncId, SyncResult, Terminology, Time,
@@ -28,7 +28,7 @@ use sim_core::{
 
 use super::copies::{compare_copies, show_copies};
 use crate::interface::capabilities::{Capabilities, RoleWords, Sizing, own_names};
-use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::surviving_writes::SurvivingWrites;
 use crate::interface::{Cluster, Delays, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary};
 use crate::kit::KvStore;
@@ -59,7 +59,7 @@ impl Node for Member {
     type Timer = Timer;
 
     const MESSAGE_KINDS: &'static [&'static str] = Message::KINDS;
-    const HOOKS: nodes::hooks::Hooks<Self> = nodes::hooks::Hooks::over(Connections::LASTING);
+    const HOOKS: NodeHooks<Self> = NodeHooks::over(Connections::LASTING);
 
     fn boot(config: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Member {
         if config.is_server(ctx.me()) {
@@ -168,7 +168,7 @@ impl Model for Sentinel {
     });
 
     const REPLICATED: bool = true;
-    const HOOKS: Hooks<Self> = Hooks {
+    const HOOKS: ModelHooks<Self> = ModelHooks {
         node_count: Some(NodeCount::SERVERS),
         capabilities: Self::capabilities,
         ..built_in_hooks!(Sentinel)

@@ -25,7 +25,7 @@ use std::time::Duration;
 
 use models::interface::StateView;
 use programs::secrets;
-use sim_core::nodes::hooks::Hooks;
+use sim_core::nodes::hooks::NodeHooks;
 use sim_core::records::Unready;
 use sim_core::{Context, Node, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time, Violation};
 use supervisor::{Clocks, Machine, SyncOutcome, Ticket};
@@ -243,11 +243,11 @@ impl Node for Host {
     type Timer = ();
 
     const MESSAGE_KINDS: &'static [&'static str] = Packet::KINDS;
-    const HOOKS: Hooks<Self> = Hooks {
+    const HOOKS: NodeHooks<Self> = NodeHooks {
         has_machine: true,
         managed_nodes: Self::managed_nodes,
         on_delegated_fault: Self::on_delegated_fault,
-        ..Hooks::NONE
+        ..NodeHooks::NONE
     };
 
     fn boot(session: &Arc<Session>, ctx: Ctx<'_, '_>) -> Host {

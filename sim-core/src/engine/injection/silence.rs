@@ -10,7 +10,7 @@ use crate::types::peer::Peer;
 use super::plan::ActiveFault;
 
 impl dyn AnyWorld + '_ {
-    /// Calls `Hooks::on_silence` on every running node, if the model watches machines.
+    /// Calls `NodeHooks::on_silence` on every running node, if the model watches machines.
     pub(super) fn report_silence(&mut self) {
         let injector = self.injector();
         let core = &*injector.core;

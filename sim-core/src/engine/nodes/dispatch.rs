@@ -61,11 +61,11 @@ pub trait EngineNode: Sized {
         let _ = ctx;
         None
     }
-    /// See `Hooks::heap_bytes`.
+    /// See `NodeHooks::heap_bytes`.
     fn queued_bytes(&self) -> usize {
         0
     }
-    /// See `Hooks::on_silence`.
+    /// See `NodeHooks::on_silence`.
     fn silence(
         &mut self,
         me: Peer,
@@ -76,30 +76,30 @@ pub trait EngineNode: Sized {
         let _ = (me, now, silent, stopped);
         None
     }
-    /// See `Hooks::on_delegated_fault`.
+    /// See `NodeHooks::on_delegated_fault`.
     fn delegated_fault(&mut self) -> Option<Self::Timer> {
         None
     }
-    /// See `Hooks::locate_clients`.
+    /// See `NodeHooks::locate_clients`.
     fn note_client_zones(config: &Self::Config, zones: &[Option<&str>]) {
         let _ = (config, zones);
     }
-    /// See `Hooks::transit`.
+    /// See `NodeHooks::transit`.
     fn way(config: &Self::Config, link: (Peer, Peer), message: &Self::Message) -> Transit {
         let _ = (config, link, message);
         Transit::default()
     }
-    /// See `Hooks::tcp`.
+    /// See `NodeHooks::tcp`.
     fn tcp_of(config: &Self::Config, link: (Peer, Peer), message: &Self::Message) -> Option<Tcp> {
         let _ = (config, link, message);
         None
     }
-    /// See `Hooks::keeps_connection`.
+    /// See `NodeHooks::keeps_connection`.
     fn has_connection_of(&self, message: &Self::Message) -> bool {
         let _ = message;
         true
     }
-    /// See `Hooks::on_connection_lost`.
+    /// See `NodeHooks::on_connection_lost`.
     fn lose_connection(&mut self, to: Peer, message: &Self::Message) -> Option<Self::Timer> {
         let _ = (to, message);
         None
@@ -166,23 +166,23 @@ pub struct NodeTraits {
     pub connected: bool,
     /// See [`Node::first_contact`].
     pub(crate) first_contact: u32,
-    /// See `Hooks::managed_nodes`.
+    /// See `NodeHooks::managed_nodes`.
     pub(crate) managed_nodes: u32,
-    /// See `Hooks::lasting_nodes`.
+    /// See `NodeHooks::lasting_nodes`.
     pub(crate) lasting_nodes: u32,
-    /// See `Hooks::user_nodes`.
+    /// See `NodeHooks::user_nodes`.
     pub(crate) users: UserNodes,
-    /// Whether the engine asks for `Hooks::transit`.
+    /// Whether the engine asks for `NodeHooks::transit`.
     pub(crate) has_transit: bool,
     /// See [`Node::CONNECTIONS`].
     pub(crate) connections: bool,
     /// Whether a node without a planned stop stays down for the duration of a `Restart`.
     pub(crate) stays_down: bool,
-    /// See `Hooks::watches_machines`.
+    /// See `NodeHooks::watches_machines`.
     pub(crate) watches_machines: bool,
-    /// See `Hooks::has_machine`.
+    /// See `NodeHooks::has_machine`.
     pub(crate) has_machine: bool,
-    /// See `Hooks::delays_loopback`.
+    /// See `NodeHooks::delays_loopback`.
     pub(crate) delays_loopback: bool,
     /// See [`Node::ONE_TOKEN`].
     pub(crate) one_token: bool,

@@ -1,4 +1,4 @@
-//! Retransmission on the connections that a model declares with `Hooks::tcp`.
+//! Retransmission on the connections that a model declares with `NodeHooks::tcp`.
 //!
 //! A connection has no state and no events until the network loses one of its messages. A *recovery* then holds that
 //! message and all later ones. Observers see a message that arrives late, or that is dropped when its connection ends.

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use sim_core::{Call, ConfigError, Node, NodeGroup, RoleClass, Terminology};
 
 use crate::interface::capabilities::Capabilities;
-use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
 pub use config::Synod;
 use learner::Invariants;
@@ -33,8 +33,8 @@ impl Model for Synod {
     });
 
     // A run has a few dozen events, so the shared event loop is fast enough.
-    const HOOKS: Hooks<Self> =
-        Hooks { has_typed_loop: false, capabilities: Self::capabilities, ..built_in_hooks!(Synod) };
+    const HOOKS: ModelHooks<Self> =
+        ModelHooks { has_typed_loop: false, capabilities: Self::capabilities, ..built_in_hooks!(Synod) };
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sim_core::nodes::hooks::Hooks;
+use sim_core::nodes::hooks::NodeHooks;
 use sim_core::nodes::{Connections, Effect};
 use sim_core::{Context, Node, PayloadItem, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time};
 
@@ -53,7 +53,7 @@ impl Node for Member {
     type Timer = Timer;
     const MESSAGE_KINDS: &'static [&'static str] =
         &super::joined::<{ WORDS.messages.len() + 2 }>(WORDS.messages, &["proposal", "connect"]);
-    const HOOKS: Hooks<Self> = Hooks::over(Connections::LASTING);
+    const HOOKS: NodeHooks<Self> = NodeHooks::over(Connections::LASTING);
 
     fn boot(config: &MemberConfig, ctx: &mut Ctx<'_>) -> Member {
         let mut effects = Embedding::default();

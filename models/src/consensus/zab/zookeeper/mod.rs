@@ -18,7 +18,7 @@ use super::{NodeConfig, Zab};
 use crate::consensus::knobs::majorities;
 use crate::consensus::zab::Reads;
 use crate::interface::capabilities::{Probes, StartUpWait};
-use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
 use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary};
 pub use config::ZooKeeper;
@@ -49,8 +49,8 @@ impl Model for ZooKeeper {
         ],
         messages: <QuorumPeer as Node>::MESSAGE_KINDS,
     });
-    const HOOKS: Hooks<Self> =
-        Hooks { probes: Self::probes, start_up_wait: Self::start_up_wait, ..built_in_hooks!(ZooKeeper) };
+    const HOOKS: ModelHooks<Self> =
+        ModelHooks { probes: Self::probes, start_up_wait: Self::start_up_wait, ..built_in_hooks!(ZooKeeper) };
 
     fn check_settings(&self, _: &Cluster) -> Result<(), ConfigError> {
         self.check()

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sim_core::nodes::hooks::Hooks;
+use sim_core::nodes::hooks::NodeHooks;
 use sim_core::nodes::{Connections, Effect};
 use sim_core::{Context, Node, PayloadItem, Peer, Reply, Request, SyncId, SyncResult};
 
@@ -64,7 +64,7 @@ impl Node for QuorumPeer {
     type Timer = Timer;
     const MESSAGE_KINDS: &'static [&'static str] = Message::KINDS;
     const ONE_TOKEN: bool = true;
-    const HOOKS: Hooks<Self> = Hooks::over(Connections::RESETS_ONLY);
+    const HOOKS: NodeHooks<Self> = NodeHooks::over(Connections::RESETS_ONLY);
 
     fn boot(shared: &Arc<PeerConfig>, ctx: &mut Ctx<'_>) -> QuorumPeer {
         let mut effects = Embedding::default();

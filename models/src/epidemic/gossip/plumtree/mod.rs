@@ -23,7 +23,7 @@ use sim_core::records::progress::{Gap, Topic};
 use sim_core::{Call, ConfigError, NodeGroup, Peer, Terminology, Time};
 
 use crate::interface::capabilities::Probes;
-use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
 use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
 pub use config::{Plumtree, Tree};
@@ -42,7 +42,7 @@ impl Model for Plumtree {
         marks: &["applied", "grafted", "neighbour given up", "path shortened", "payload sent"],
         messages: &["payload", "ihave", "graft", "prune", "keepalive", "membership"],
     });
-    const HOOKS: Hooks<Self> = Hooks { probes: Self::probes, ..built_in_hooks!(Plumtree) };
+    const HOOKS: ModelHooks<Self> = ModelHooks { probes: Self::probes, ..built_in_hooks!(Plumtree) };
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)

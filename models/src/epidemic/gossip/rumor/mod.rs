@@ -20,7 +20,7 @@ use sim_core::records::progress::{Gap, Topic};
 use sim_core::{Call, ConfigError, NetworkConfig, NodeGroup, Peer, SimDuration, Terminology};
 
 use crate::interface::capabilities::Probes;
-use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
 use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
 pub use config::{CallSchedule, Exchange, Feedback, Rumor, StopRule};
@@ -39,8 +39,8 @@ impl Model for Rumor {
         marks: &["heard", "lost interest", "rumor sent", "turned away"],
         messages: &["call", "answer", "told", "busy"],
     });
-    const HOOKS: Hooks<Self> =
-        Hooks { probes: Self::probes, check_network: Self::check_network, ..built_in_hooks!(Rumor) };
+    const HOOKS: ModelHooks<Self> =
+        ModelHooks { probes: Self::probes, check_network: Self::check_network, ..built_in_hooks!(Rumor) };
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)

@@ -13,7 +13,7 @@ use super::groups::config::{Commit, ConsumerGroup};
 use super::options::{Backoff, Options};
 use super::{Member, PartitionedLog, view};
 use crate::interface::capabilities::{Capabilities, ClientRules, Sizing};
-use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary};
 use crate::messaging::knobs::sooner;
 pub use config::{Kafka, KafkaGroup};
@@ -99,7 +99,7 @@ impl Model for Kafka {
     const SUMMARY: &'static str = "Apache Kafka with its producer and consumers, with its names and defaults";
     const WORDS: Option<Vocabulary> = PartitionedLog::WORDS;
     const REPLICATED: bool = PartitionedLog::REPLICATED;
-    const HOOKS: Hooks<Self> = Hooks {
+    const HOOKS: ModelHooks<Self> = ModelHooks {
         node_count: Some(NodeCount::BROKERS),
         capabilities: Self::capabilities,
         ..built_in_hooks!(Kafka)

@@ -1,6 +1,6 @@
 //! The node of the preset: a node of a partitioned log that boots with Kafka's further options.
 
-use sim_core::nodes::hooks::Hooks;
+use sim_core::nodes::hooks::NodeHooks;
 use sim_core::{Node, PayloadItem, Peer, Request, SimDuration, SyncId, SyncResult};
 
 use crate::messaging::log::application::Ctx;
@@ -27,7 +27,7 @@ impl Node for KafkaNode {
     const OWN_WORK: bool = Member::OWN_WORK;
     const CONNECTED: bool = Member::CONNECTED;
     const CONNECTIONS: bool = Member::CONNECTIONS;
-    const HOOKS: Hooks<Self> = Hooks { heap_bytes: Self::heap_bytes, ..Hooks::NONE };
+    const HOOKS: NodeHooks<Self> = NodeHooks { heap_bytes: Self::heap_bytes, ..NodeHooks::NONE };
 
     fn boot(config: &KafkaNodeConfig, ctx: &mut Ctx<'_>) -> KafkaNode {
         let mut member = Member::boot(&config.member, ctx);

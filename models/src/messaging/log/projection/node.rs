@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use sim_core::nodes::hooks::Hooks;
+use sim_core::nodes::hooks::NodeHooks;
 use sim_core::nodes::{Connections, ScheduledWork};
 use sim_core::{Key, Node, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time, Value};
 
@@ -58,7 +58,7 @@ impl Node for ProjectionNode {
     type Message = Message;
     type Timer = Timer;
     const OWN_WORK: bool = true;
-    const HOOKS: Hooks<Self> = Hooks::over(Connections::PER_CALL);
+    const HOOKS: NodeHooks<Self> = NodeHooks::over(Connections::PER_CALL);
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> ProjectionNode {
         let mut model = ReadModel::default();

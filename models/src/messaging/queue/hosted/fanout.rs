@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use sim_core::nodes::hooks::Hooks;
+use sim_core::nodes::hooks::NodeHooks;
 use sim_core::nodes::{Connections, Effect};
 use sim_core::observers::recording::StateSnapshot;
 use sim_core::{Node, PayloadItem, Peer, Reply, Request, RequestId, SimDuration, SyncId, SyncResult, Value};
@@ -93,7 +93,7 @@ impl<N: QueueNode> Node for Fanout<N> {
     type Message = Routed<N::Message>;
     type Timer = Routed<N::Timer>;
     const MESSAGE_KINDS: &'static [&'static str] = N::MESSAGE_KINDS;
-    const HOOKS: Hooks<Self> = Hooks::over(Connections::PER_CALL);
+    const HOOKS: NodeHooks<Self> = NodeHooks::over(Connections::PER_CALL);
 
     fn boot(config: &Self::Config, ctx: &mut Ctx<'_, N>) -> Fanout<N> {
         let mut replies = Replies::default();

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sim_core::nodes::Connections;
-use sim_core::nodes::hooks::Hooks;
+use sim_core::nodes::hooks::NodeHooks;
 use sim_core::{Node, Operation, Peer, Reply, Request, RequestId, SimDuration, Time};
 
 use super::task_queue::{Ctx, Message, Timer};
@@ -41,7 +41,7 @@ impl Node for Publisher {
     type Config = Arc<NodeConfig>;
     type Message = Message;
     type Timer = Timer;
-    const HOOKS: Hooks<Self> = Hooks::over(Connections::PER_CALL);
+    const HOOKS: NodeHooks<Self> = NodeHooks::over(Connections::PER_CALL);
 
     fn boot(shared: &Arc<NodeConfig>, _: &mut Ctx<'_>) -> Publisher {
         Publisher {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sim_core::nodes::hooks::Hooks;
+use sim_core::nodes::hooks::NodeHooks;
 use sim_core::nodes::{Connections, Effect};
 use sim_core::observers::recording::StateSnapshot;
 use sim_core::{
@@ -72,7 +72,7 @@ impl Node for Broker {
     type Message = Message;
     type Timer = Timer;
     const MESSAGE_KINDS: &'static [&'static str] = &queue::MESSAGES;
-    const HOOKS: Hooks<Self> = Hooks::over(Connections::PER_CALL);
+    const HOOKS: NodeHooks<Self> = NodeHooks::over(Connections::PER_CALL);
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Broker {
         Broker(host(ctx, Message::Queue, |ctx| queue::Broker::boot(shared, ctx)))
@@ -162,7 +162,7 @@ impl Node for Worker {
     type Config = Arc<NodeConfig>;
     type Message = Message;
     type Timer = Timer;
-    const HOOKS: Hooks<Self> = Hooks::over(Connections::PER_CALL);
+    const HOOKS: NodeHooks<Self> = NodeHooks::over(Connections::PER_CALL);
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Worker {
         Worker(host(ctx, Message::Queue, |ctx| queue::Worker::boot(shared, ctx)))

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sim_core::nodes::hooks::Hooks;
+use sim_core::nodes::hooks::NodeHooks;
 use sim_core::nodes::{Connections, Effect};
 use sim_core::{Call, Node, Peer, Request, SimDuration, SyncId, SyncResult};
 
@@ -35,7 +35,7 @@ impl Node for Consumer {
     type Config = Arc<NodeConfig>;
     type Message = Message;
     type Timer = Timer;
-    const HOOKS: Hooks<Self> = Hooks::over(Connections::PER_CALL);
+    const HOOKS: NodeHooks<Self> = NodeHooks::over(Connections::PER_CALL);
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Consumer {
         Consumer {
@@ -167,7 +167,7 @@ impl Node for Results {
     type Config = Arc<NodeConfig>;
     type Message = Message;
     type Timer = Timer;
-    const HOOKS: Hooks<Self> = Hooks::over(Connections::PER_CALL);
+    const HOOKS: NodeHooks<Self> = NodeHooks::over(Connections::PER_CALL);
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Results {
         Results { shared: shared.clone(), store: host(ctx, |ctx| Store::boot(&shared.queue, ctx)) }

@@ -36,7 +36,7 @@ use sim_core::{
 
 use crate::consensus::raft::{self, Raft, RaftConfig};
 use crate::interface::capabilities::{Capabilities, ClientRules};
-use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::{Cluster, Knob, Model, NodeState, StateView, Vocabulary};
 use crate::messaging::knobs::sooner;
 use crate::messaging::queue::{self, TaskQueue};
@@ -136,7 +136,8 @@ impl Model for RabbitMq {
     const SUMMARY: &'static str = "a classic, mirrored or quorum queue of RabbitMQ and its client libraries, with their names and defaults";
 
     const WORDS: Option<Vocabulary> = Some(Vocabulary { roles: &ROLES, marks: &MARKS, messages: &MESSAGES });
-    const HOOKS: Hooks<Self> = Hooks { capabilities: Self::capabilities, ..built_in_hooks!(RabbitMq) };
+    const HOOKS: ModelHooks<Self> =
+        ModelHooks { capabilities: Self::capabilities, ..built_in_hooks!(RabbitMq) };
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sim_core::nodes::Connections;
-use sim_core::nodes::hooks::Hooks;
+use sim_core::nodes::hooks::NodeHooks;
 use sim_core::{Node, PayloadItem, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time};
 
 use super::config::{Patroni, seconds};
@@ -96,7 +96,7 @@ impl Node for Agent {
     type Message = Message;
     type Timer = Timer;
     const MESSAGE_KINDS: &'static [&'static str] = Message::KINDS;
-    const HOOKS: Hooks<Self> = Hooks::over(Connections::LASTING);
+    const HOOKS: NodeHooks<Self> = NodeHooks::over(Connections::LASTING);
 
     fn boot((settings, database): &Self::Config, ctx: &mut Ctx<'_>) -> Agent {
         let dcs = Peer::node(database.databases);

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use sim_core::nodes::Connections;
-use sim_core::nodes::hooks::Hooks;
+use sim_core::nodes::hooks::NodeHooks;
 use sim_core::{Disk, Node, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time};
 
 use super::Ctx;
@@ -142,7 +142,7 @@ impl Node for Dcs {
     type Config = SimDuration;
     type Message = Message;
     type Timer = Timer;
-    const HOOKS: Hooks<Self> = Hooks::over(Connections::PER_CALL);
+    const HOOKS: NodeHooks<Self> = NodeHooks::over(Connections::PER_CALL);
 
     fn boot(ttl: &SimDuration, ctx: &mut Ctx<'_>) -> Dcs {
         let mut keys = None;

@@ -33,7 +33,7 @@ use super::view;
 use crate::interface::capabilities::{
     Capabilities, Infrastructure, RoleWords, Sizing, StartUpWait, own_names,
 };
-use crate::interface::hooks::{Hooks, built_in_hooks};
+use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::surviving_writes::SurvivingWrites;
 use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary};
 use agent::Agent;
@@ -93,7 +93,7 @@ impl Model for Patroni {
     });
 
     const REPLICATED: bool = true;
-    const HOOKS: Hooks<Self> = Hooks {
+    const HOOKS: ModelHooks<Self> = ModelHooks {
         node_count: Some(NodeCount::DATABASES),
         capabilities: Self::capabilities,
         start_up_wait: Self::start_up_wait,

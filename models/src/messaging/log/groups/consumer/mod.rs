@@ -10,7 +10,7 @@ mod processing;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use sim_core::nodes::hooks::Hooks;
+use sim_core::nodes::hooks::NodeHooks;
 use sim_core::nodes::{Connections, ScheduledWork};
 use sim_core::{Node, Peer, Reply, Request, SimDuration, Time};
 
@@ -93,7 +93,7 @@ impl Node for Consumer {
     type Message = Message;
     type Timer = Timer;
     const OWN_WORK: bool = true;
-    const HOOKS: Hooks<Self> = Hooks::over(Connections::PER_CALL);
+    const HOOKS: NodeHooks<Self> = NodeHooks::over(Connections::PER_CALL);
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Consumer {
         let group = shared.group_of(ctx.me()).expect("a member of a group");
