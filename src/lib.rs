@@ -101,8 +101,6 @@ mod shards;
 pub mod sim;
 pub mod sim_core;
 #[cfg(feature = "cli")]
-mod study;
-#[cfg(feature = "cli")]
 mod terminal;
 pub mod testing;
 

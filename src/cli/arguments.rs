@@ -1,5 +1,7 @@
 //! Command-line arguments shared by several commands.
 
+use std::ops::Range;
+
 #[cfg(feature = "programs")]
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueHint};
@@ -64,6 +66,12 @@ pub struct Seeds {
     pub from: u64,
     /// End of the range, exclusive.
     pub until: u64,
+}
+
+impl Seeds {
+    pub fn range(self) -> Range<u64> {
+        self.from..self.until
+    }
 }
 
 /// Parses `N` (seeds 1 to N) or `A..B` (excluding B).

@@ -6,7 +6,6 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::sync::atomic::AtomicBool;
 
-use scenarios::campaigns::caveat_tally::CaveatTally;
 use scenarios::campaigns::folder::Folder;
 use scenarios::campaigns::log::Log;
 use scenarios::campaigns::{Campaign, Candidate, RunKey, RunTable};
@@ -14,7 +13,7 @@ use scenarios::format::build_id::program;
 use scenarios::format::escape::quoted;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::replay::command;
-use serde_json::Value;
+use studies::findings::has_error;
 
 use crate::cli::error::{self, CliError};
 use crate::out_dir::deferred_errors;
@@ -75,12 +74,6 @@ pub fn announce_report(folder: Option<&Path>) {
     }
 }
 
-/// Adds the key `caveats` to a JSON document.
-pub fn with_caveats(mut document: Value, caveats: &CaveatTally) -> Value {
-    document["caveats"] = caveats.to_json();
-    document
-}
-
 /// Returns this process's command line, without the options that do not affect results. `program` has the names of
 /// `--env`.
 fn canonical_command() -> String {
@@ -113,11 +106,6 @@ pub fn report_incomplete(candidates: &[Candidate], worlds: &RunTable) -> Option<
     }
     report_panics(worlds.panics().map(|(key, reason)| (loaded(key), key.seed, reason)))
         .or(has_error(worlds).then_some(ExitCode::FAILURE))
-}
-
-/// Returns whether a panic or a policy's error has ended a run.
-pub fn has_error(runs: &RunTable) -> bool {
-    runs.panics().next().is_some() || runs.policy_error().is_some()
 }
 
 /// Maximum number of panics listed. The rest are only counted.

@@ -15,6 +15,7 @@ mod help;
 pub(crate) mod memory_guard;
 pub(crate) mod notes;
 pub(crate) mod signals;
+pub(crate) mod study_options;
 pub(crate) mod usage_errors;
 #[cfg(feature = "programs")]
 pub(crate) mod variables;
@@ -161,20 +162,10 @@ impl Command {
         }
     }
 
-    /// Replaces each `@FILE` by its overrides, and converts `--max-events` and `--max-memory` into overrides. Also adds
-    /// the checks that a study names as metrics.
+    /// Replaces each `@FILE` by its overrides, and converts `--max-events` and `--max-memory` into overrides.
     pub fn complete_overrides(&mut self) -> Result<(), error::CliError> {
-        match self {
-            Command::Compare(args) if !args.change.is_empty() => {
-                override_files::expand(&mut args.change)?;
-                if args.change.is_empty() {
-                    return Err(error::cli_error(
-                        "the file of --change has no override, so there is nothing to compare",
-                    ));
-                }
-            }
-            Command::Lint(args) => override_files::expand(&mut args.set)?,
-            _ => {}
+        if let Command::Lint(args) = self {
+            override_files::expand(&mut args.set)?;
         }
         let (limits, set) = match self {
             Command::Run(RunArgs { scenario, .. })
@@ -197,10 +188,6 @@ impl Command {
         };
         override_files::expand(set)?;
         limits.set(set);
-        match self {
-            Command::Sweep(args) => args.resolve_checks(),
-            Command::Compare(args) => args.resolve_checks(),
-            _ => Ok(()),
-        }
+        Ok(())
     }
 }

@@ -1,13 +1,26 @@
 //! Prints on standard error how Squall has read a scenario and its overrides.
 
 use indexmap::IndexSet;
+use scenarios::format::escape::quoted;
 use scenarios::format::validated::ValidScenario;
+use studies::options::metric_names::Completion;
 
 /// Prints the path of each short name.
 pub fn short_names<'a>(scenarios: impl IntoIterator<Item = &'a ValidScenario>) {
     let names: IndexSet<_> = scenarios.into_iter().flat_map(|loaded| &loaded.short_names).collect();
     for (name, path) in names {
         say!("squall: {name} is {path}");
+    }
+}
+
+/// Prints what a study has added to its options.
+pub fn completion(completion: Completion<'_>) {
+    match completion {
+        Completion::Metric { typed, full } => say!("squall: {typed} is {full}"),
+        Completion::Check { addition, scenario } => {
+            let place = scenario.map_or(String::new(), |name| format!(" to {name}"));
+            say!("squall: adding the check{place}, as with --set {}", quoted(addition));
+        }
     }
 }
 

@@ -4,14 +4,15 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{Args, ValueHint};
-use scenarios::campaigns::caveat_tally::CaveatTally;
 use scenarios::format::build_id::program;
 use scenarios::format::error::ScenarioError;
 use scenarios::format::escape::file_argument;
-use serde_json::json;
 use sim_core::types::number::counted;
 use studies::advise::summary::{consistency_name, format_cost, format_ms};
-use studies::advise::{Advice, Architecture, AuditResult, Requirements, STARTER, Study, Verification};
+use studies::advise::{
+    Advice, Architecture, AuditResult, Findings, Requirements, STARTER, Study, Verification,
+};
+use studies::document::to_json;
 
 use crate::cli::arguments::{Seeds, seeds};
 use crate::cli::campaign;
@@ -69,24 +70,14 @@ pub fn advise(args: &AdviseArgs) -> Result<ExitCode, CliError> {
     let (stopping, meter) = (on_ctrl_c()?, ProgressMeter::new("runs"));
     let folder = folder::open(args.out.as_deref(), Contents::Study("advise.json"))?;
     // Treat every stored run as part of this campaign, because the candidates needed are not known in advance.
-    let mut runs = campaign::open(folder.as_ref(), LOG, (args.jobs, &meter, stopping), |_| true)?;
-    let (study, advice, worlds) = meter.follow(|| study.run(&mut runs));
-    let verifications: Vec<Verification> =
-        (0..advice.labels.len()).filter_map(|candidate| study.verification(candidate, &worlds)).collect();
-    // The recommendation rests on its own runs. Without one, all runs count.
-    let label = |candidate: usize| {
-        advice.choice.is_none_or(|choice| choice == candidate).then(|| advice.labels[candidate].as_str())
-    };
-    let (caveats, ties) = (worlds.caveats(label).without_faults(), study.ties(&advice, &worlds));
-    let mut document = campaign::with_caveats(advice.document(&study), &caveats);
-    document["tied"] = ties.iter().map(|tie| advice.labels[*tie].as_str()).collect();
-    document["verification"] =
-        json!(verifications.iter().find(|entry| entry.candidate == document["recommended"]));
-    document["refuted"] = json!(verifications.iter().filter(|entry| !entry.holds).collect::<Vec<_>>());
-    let written = campaign::finish(&mut runs, folder.as_ref(), |folder| {
+    let mut campaign = campaign::open(folder.as_ref(), LOG, (args.jobs, &meter, stopping), |_| true)?;
+    let findings = meter.follow(|| study.run(&mut campaign));
+    let Findings { study, advice, runs, .. } = &findings;
+    let document = to_json(&findings.document());
+    let written = campaign::finish(&mut campaign, folder.as_ref(), |folder| {
         folder.write("advise.json", format!("{document:#}\n").as_bytes())?;
-        tables::write_advice(folder.path(), &study, &worlds);
-        for (name, text) in study.all_files(&advice)? {
+        tables::write_advice(folder.path(), study, runs);
+        for (name, text) in study.all_files(advice)? {
             deferred_errors::defer(folder.write(&name, output::sealed("advise", &text).as_bytes()));
         }
         Ok(())
@@ -94,11 +85,11 @@ pub fn advise(args: &AdviseArgs) -> Result<ExitCode, CliError> {
     if args.json {
         terminal::print_json(&document)?;
     } else {
-        let mut screen = summary(&study, &advice, (&ties, &caveats), &verifications, args.all);
+        let mut screen = summary(&findings, args.all);
         suggest(args, written, &mut screen);
         terminal::print(&screen.to_string())?;
     }
-    if let Some(code) = campaign::report_incomplete(&study.plan.candidates, &worlds) {
+    if let Some(code) = campaign::report_incomplete(&study.plan.candidates, runs) {
         return Ok(code);
     }
     let code = || ExitCode::from(u8::from(advice.choice.is_none()));
@@ -126,13 +117,8 @@ fn suggest(args: &AdviseArgs, written: Option<&Path>, screen: &mut Screen) {
 }
 
 /// Formats the recommendation, the evidence, why other candidates fail, and which requirements would change the result.
-fn summary(
-    study: &Study,
-    advice: &Advice,
-    (ties, caveats): (&[usize], &CaveatTally),
-    verifications: &[Verification],
-    all: bool,
-) -> Screen {
+fn summary(findings: &Findings, all: bool) -> Screen {
+    let Findings { study, advice, ties, verifications, caveats, .. } = findings;
     let runs = advice.comparison.seeds.len();
     if runs == 0 {
         return Screen {
@@ -164,10 +150,7 @@ fn summary(
     let answer = vec![text];
     let mut text = table(advice);
     text.extend(verifications.iter().map(format_verification));
-    if advice
-        .choice
-        .is_some_and(|best| verifications.iter().all(|entry| entry.candidate != advice.labels[best]))
-    {
+    if advice.choice.is_some() && findings.verification().is_none() {
         text.push_str("\nThe recommendation is not verified: the second reading did not finish.\n");
     }
     let changes = advice.changes.iter().map(|change| advice.describe_change(study, change)).collect();
@@ -240,23 +223,16 @@ fn table(advice: &Advice) -> String {
 #[cfg(test)]
 mod tests {
     use scenarios::campaigns::RunTable;
-    use scenarios::campaigns::caveat_tally::CaveatTally;
 
-    use super::{Requirements, STARTER, Study, summary};
+    use super::{Findings, Requirements, STARTER, Study, summary};
 
     #[test]
     fn without_a_finished_seed_nothing_is_said_of_candidates() {
         let needs =
             Requirements::parse(STARTER, "starter.ron", &[]).unwrap_or_else(|reason| panic!("{reason}"));
         let study = Study::of(needs, 1..2).unwrap_or_else(|reason| panic!("{reason}"));
-        let text = summary(
-            &study,
-            &study.judge(&RunTable::default(), true),
-            (&[], &CaveatTally::default()),
-            &[],
-            false,
-        )
-        .to_string();
+        let advice = study.judge(&RunTable::default(), true);
+        let text = summary(&Findings::new(study, advice, RunTable::default()), false).to_string();
         assert_eq!(text, "no result: no seed finished for all candidates\n");
     }
 }

@@ -4,17 +4,12 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Args, ValueHint};
-use scenarios::campaigns::RunTable;
 use scenarios::campaigns::folder::Folder;
 use scenarios::campaigns::log::Log;
 use scenarios::campaigns::manifest::RunManifest;
-use studies::compare::review::Judged;
-use studies::compare::{Comparison, Plan};
 
 use crate::cli::arguments::Detail;
 use crate::cli::error::CliError;
-use crate::commands::compare::findings::Findings;
-use crate::commands::compare::review::Review;
 use crate::commands::{compare, explore, hunt, sweep};
 use crate::out_dir::deferred_errors;
 use crate::out_dir::folder::{self, Contents};
@@ -43,8 +38,8 @@ pub fn merge(args: &MergeArgs) -> Result<ExitCode, CliError> {
     finish(&merged, args)?;
     Ok(match &merged.found {
         MergedResult::Exploration(_, found) => explore::exit_code(&found.found),
-        MergedResult::Comparison(plan, found, worlds) => compare::exit_code(&review(plan, found, worlds)),
-        MergedResult::Sweep(plan, found, worlds) => sweep::exit_code(plan, found, worlds),
+        MergedResult::Comparison(findings) => compare::exit_code(findings),
+        MergedResult::Sweep(findings) => sweep::exit_code(findings),
         MergedResult::Hunt(_, found) => hunt::exit_code(found),
     })
 }
@@ -54,10 +49,6 @@ pub fn merge(args: &MergeArgs) -> Result<ExitCode, CliError> {
 pub fn merge_partial(whole: &Manifest, args: &MergeArgs) -> Result<ExitCode, CliError> {
     finish(&shards::merge_stopped(whole, &args.dirs)?, args)?;
     Ok(ExitCode::from(1))
-}
-
-fn review(plan: &Plan, found: &Comparison, runs: &RunTable) -> Review {
-    Review::of(Judged::plain(plan.clone(), found.clone(), runs.clone()))
 }
 
 /// Writes and prints a merged result.
@@ -81,12 +72,8 @@ fn finish(merged: &Merged, args: &MergeArgs) -> Result<(), CliError> {
             }
             explore::print(loaded, found, written, detail)?;
         }
-        MergedResult::Comparison(plan, found, runs) => {
-            compare::print(&Findings::of(&review(plan, found, runs)), written, detail)?
-        }
-        MergedResult::Sweep(plan, found, runs) => {
-            sweep::print(&sweep::Report::new(plan, found, runs, None), written, detail)?
-        }
+        MergedResult::Comparison(findings) => compare::print(findings, written, detail)?,
+        MergedResult::Sweep(findings) => sweep::print(findings, written, detail)?,
         MergedResult::Hunt(loaded, found) => {
             if let Some(build) = found.bugs.iter().find_map(|bug| bug.capsule.build.as_ref()) {
                 say!(
@@ -109,12 +96,8 @@ fn write(folder: &Folder, merged: &Merged) -> Result<(), CliError> {
     log.close()?;
     match &merged.found {
         MergedResult::Exploration(loaded, found) => explore::write_result(folder, loaded, found),
-        MergedResult::Comparison(plan, found, worlds) => {
-            compare::write_result(folder, &Findings::of(&review(plan, found, worlds)), false)
-        }
-        MergedResult::Sweep(plan, found, worlds) => {
-            sweep::write_result(folder, &sweep::Report::new(plan, found, worlds, None))
-        }
+        MergedResult::Comparison(findings) => compare::write_result(folder, findings, false),
+        MergedResult::Sweep(findings) => sweep::write_result(folder, findings),
         // Nothing to write for a hunt. `hunt::print_merged` writes those files, because it also prints their names.
         MergedResult::Hunt(..) => Ok(()),
     }

@@ -46,7 +46,7 @@ pub fn write_sweep<R>(_: R, _: &Path) -> Result<(), CliError> {
     unavailable()
 }
 
-pub fn write_metastable<S, M, T>(_: S, _: M, _: T, _: &Path) -> Result<(), CliError> {
+pub fn write_metastable<F>(_: F, _: &Path) -> Result<(), CliError> {
     unavailable()
 }
 

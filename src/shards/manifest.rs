@@ -3,14 +3,11 @@
 use std::ops::Range;
 
 use scenarios::campaigns::seeds::SeedShard;
-use scenarios::format::build_id::{build, program};
-use scenarios::format::escape::{file_argument, quoted};
+use scenarios::format::build_id::build;
 use scenarios::format::validated::ValidScenario;
 use serde::{Deserialize, Serialize};
 use studies::compare::dominance::MARGIN;
-use studies::compare::file::sources;
-use studies::compare::{Comparison, Plan, Vary};
-use studies::sweep;
+use studies::{compare, sweep};
 
 /// File name of the manifest in a shard's directory.
 pub const MANIFEST: &str = "shard.json";
@@ -83,65 +80,9 @@ impl Job {
         let hashes = self.hashes.iter().take(2).cloned().collect::<Vec<_>>().join(", ");
         if words.is_empty() { hashes } else { format!("{} ({hashes}, …)", words.join(" ")) }
     }
-
-    /// Returns a comparison's title: the name that the user gave, if there is only one, or else the names of the
-    /// compared scenarios.
-    fn title(&self, plan: &Plan) -> String {
-        if let [only] = self.scenarios.as_slice() {
-            return only.clone();
-        }
-        let mut names: Vec<&str> =
-            plan.candidates.iter().map(|candidate| candidate.loaded.name.as_str()).collect();
-        names.dedup();
-        names.join(" and ")
-    }
-
-    /// Returns the command line that reruns the comparison on one machine. Omits options that the comparison file
-    /// already sets.
-    fn command(&self, comparison: &ComparisonJob, plan: &Plan) -> String {
-        let defaults = sources(&self.scenarios).map(|(_, settings)| settings).unwrap_or_default();
-        let files = self.scenarios.iter().map(|name| format!(" {}", file_argument(name)));
-        let mut words: Vec<String> = Vec::new();
-        let mut option = |name: &str, value: String| words.extend([name.to_string(), value]);
-        for line in &self.overrides {
-            option("--set", line.clone());
-        }
-        for (path, values) in &comparison.vary {
-            option("--vary", format!("{path}={}", values.join(",")));
-        }
-        if comparison.metrics != defaults.metrics.iter().map(|metric| metric.text.clone()).collect::<Vec<_>>()
-        {
-            option("--metric", comparison.metrics.join(","));
-        }
-        if comparison.bounds != defaults.bounds.iter().map(|bound| bound.text.clone()).collect::<Vec<_>>() {
-            comparison.bounds.iter().for_each(|bound| option("--require", bound.clone()));
-        }
-        let label = |index: usize| plan.candidates[index].label.clone();
-        if defaults.baseline.unwrap_or_else(|| label(0)) != label(comparison.baseline) {
-            option("--baseline", label(comparison.baseline));
-        }
-        if comparison.precision != defaults.precision {
-            option("--precision", format!("{}%", 100.0 * comparison.precision.unwrap_or(0.0)));
-        }
-        if comparison.margin.unwrap_or(MARGIN) != defaults.margin.unwrap_or(MARGIN) {
-            option("--margin", format!("{}%", 100.0 * comparison.margin.unwrap_or(MARGIN)));
-        }
-        if self.seeds != (1..defaults.seeds.unwrap_or(100) + 1) {
-            option("--seeds", format!("{}..{}", self.seeds.start, self.seeds.end));
-        }
-        let options = words.iter().map(|word| format!(" {}", quoted(word)));
-        format!("{} compare{}", program(), files.chain(options).collect::<String>())
-    }
 }
 
 impl Manifest {
-    /// Fills in a finished comparison's title and the command line that reproduces it.
-    #[must_use]
-    pub fn name_comparison(&self, plan: &Plan, found: Comparison) -> Comparison {
-        let command = self.job.comparison.as_ref().map(|job| self.job.command(job, plan));
-        Comparison { title: self.job.title(plan), command: command.unwrap_or_default(), ..found }
-    }
-
     /// Creates the manifest for a shard of an exploration.
     #[must_use]
     pub fn of_exploration(
@@ -170,7 +111,8 @@ impl Manifest {
 
     /// Creates the manifest for a shard of a comparison.
     #[must_use]
-    pub fn of_comparison(scenarios: &[String], overrides: &[String], vary: &[Vary], plan: &Plan) -> Manifest {
+    pub fn of_comparison(study: &compare::study::Study) -> Manifest {
+        let compare::study::Study { scenarios, overrides, vary, plan, .. } = study;
         let comparison = ComparisonJob {
             vary: vary.iter().map(|field| (field.path.clone(), field.values.clone())).collect(),
             metrics: plan.metrics.iter().map(|metric| metric.text.clone()).collect(),
@@ -181,9 +123,9 @@ impl Manifest {
             margin: Some(plan.margin).filter(|margin| *margin != MARGIN),
         };
         let job = Job {
-            scenarios: scenarios.to_vec(),
+            scenarios: scenarios.clone(),
             hashes: plan.candidates.iter().map(|candidate| candidate.loaded.hash.clone()).collect(),
-            overrides: overrides.to_vec(),
+            overrides: overrides.clone(),
             seeds: plan.seeds.clone(),
             comparison: Some(comparison),
             sweep: None,
@@ -194,11 +136,12 @@ impl Manifest {
 
     /// Creates the manifest for a shard of a sweep.
     #[must_use]
-    pub fn of_sweep(overrides: &[String], plan: &sweep::Plan) -> Manifest {
+    pub fn of_sweep(study: &sweep::study::Study) -> Manifest {
+        let sweep::study::Study { overrides, plan, .. } = study;
         let job = Job {
             scenarios: vec![plan.scenario.clone()],
             hashes: plan.candidates.iter().map(|candidate| candidate.loaded.hash.clone()).collect(),
-            overrides: overrides.to_vec(),
+            overrides: overrides.clone(),
             seeds: plan.seeds.clone(),
             comparison: None,
             sweep: Some(plan.spec.clone()),

@@ -21,7 +21,8 @@ use scenarios::resolve::load;
 use serde::de::DeserializeOwned;
 use studies::compare::dominance::MARGIN;
 use studies::compare::file::sources;
-use studies::compare::{Comparison, Plan, Vary, candidates};
+use studies::compare::study::{Findings, Study};
+use studies::compare::{Plan, Vary, candidates};
 use studies::sweep;
 
 use super::manifest::{ComparisonJob, Job, MANIFEST, Manifest};
@@ -40,8 +41,8 @@ pub struct Merged {
 /// The merged result, by kind of job.
 pub enum MergedResult {
     Exploration(Box<ValidScenario>, Box<Explored>),
-    Comparison(Box<Plan>, Box<Comparison>, RunTable),
-    Sweep(Box<sweep::Plan>, Box<sweep::Sweep>, RunTable),
+    Comparison(Box<Findings>),
+    Sweep(Box<sweep::Findings>),
     Hunt(Box<ValidScenario>, Box<Hunt>),
 }
 
@@ -128,7 +129,7 @@ pub fn merge(dirs: &[PathBuf]) -> Result<Merged, ScenarioError> {
     }
     let mut collector = RunCollector { parts: &parts, lines: Vec::new(), require_all: true };
     let found = match (&first.job.comparison, &first.job.sweep) {
-        (Some(comparison), _) => merge_comparison(first, comparison, &mut collector)?,
+        (Some(comparison), _) => merge_comparison(&first.job, comparison, &mut collector)?,
         (None, Some(spec)) => merge_sweep(&first.job, spec, &mut collector)?,
         (None, None) if first.job.hunt => merge_hunt(&first.job, &recipe, &mut collector)?,
         (None, None) => merge_exploration(&first.job, &recipe, &mut collector)?,
@@ -301,11 +302,10 @@ fn merge_hunt(
 }
 
 fn merge_comparison(
-    manifest: &Manifest,
+    job: &Job,
     comparison: &ComparisonJob,
     collector: &mut RunCollector,
 ) -> Result<MergedResult, ScenarioError> {
-    let job = &manifest.job;
     let vary: Vec<Vary> = comparison
         .vary
         .iter()
@@ -335,8 +335,8 @@ fn merge_comparison(
     worlds.add(collector.runs(&job.hashes, |part| plan.seeds_of(part, plan.seeds.clone()))?);
     let rest = plan.seeds.end..plan.until(&worlds);
     worlds.add(collector.runs(&job.hashes, |part| plan.seeds_of(part, rest.clone()))?);
-    let found = manifest.name_comparison(&plan, plan.judge(&worlds));
-    Ok(MergedResult::Comparison(Box::new(plan), Box::new(found), worlds))
+    let study = Study::of_shards(job.scenarios.clone(), job.overrides.clone(), vary, plan);
+    Ok(MergedResult::Comparison(Box::new(study.judge(worlds))))
 }
 
 fn merge_sweep(
@@ -350,6 +350,5 @@ fn merge_sweep(
     check_hashes(&job.scenarios, &here, &job.hashes)?;
     let mut worlds = RunTable::default();
     worlds.add(collector.runs(&job.hashes, |part| Seeds::of(part, job.seeds.start, job.seeds.clone()))?);
-    let found = plan.judge(&worlds);
-    Ok(MergedResult::Sweep(Box::new(plan), Box::new(found), worlds))
+    Ok(MergedResult::Sweep(Box::new(sweep::Findings::of_shards(plan, worlds))))
 }

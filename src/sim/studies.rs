@@ -1,47 +1,82 @@
-//! The studies of a scenario. They share the options and the code of their commands.
+//! The studies of a scenario. They have the options of their commands.
 
-use clap::Parser as _;
-use serde_json::Value;
+use std::ops::Range;
+
+use clap::{Args, CommandFactory as _, FromArgMatches as _, Parser};
+use scenarios::campaigns::{Campaign, Candidate};
+use studies::capacity::conclusions::caveats;
+use studies::capacity::method::doubts;
+use studies::document::to_json;
+use studies::{capacity, compare, sweep};
 
 use super::{Error, NEVER_STOPS, Sim};
-use crate::cli::error::{CliError, cli_error};
-use crate::cli::{Cli, Command};
-use crate::commands::limits::capacity;
-use crate::commands::{compare, sweep};
-use crate::study::answer::Answer;
+use crate::cli::arguments::LimitArgs;
+use crate::cli::determinism_guard;
+use crate::cli::error::CliError;
+use crate::cli::study_options::{CapacityOptions, CompareOptions, SweepOptions};
+use crate::input::override_files;
 
 /// These write files or give consent.
-const ONLY_FOR_COMMANDS: [&str; 6] = ["--out", "--markdown", "--junit", "--allow-programs", "--bin", "--env"];
+const ONLY_FOR_COMMANDS: [&str; 8] =
+    ["--out", "--slides", "--shard", "--markdown", "--junit", "--allow-programs", "--bin", "--env"];
+/// These select what a command prints. A result has everything.
+const WITHOUT_EFFECT: [&str; 2] = ["--all", "--json"];
+
+/// The text options of a study.
+#[derive(Parser)]
+#[command(no_binary_name = true)]
+struct Options<T: Args> {
+    #[arg(long, value_name = "PATH=VALUE")]
+    set: Vec<String>,
+    #[command(flatten)]
+    limits: LimitArgs,
+    #[command(flatten)]
+    study: T,
+}
+
+#[derive(Args)]
+struct ComparisonWithOthers {
+    /// More scenarios to compare
+    #[arg(value_name = "SCENARIO")]
+    others: Vec<String>,
+    #[command(flatten)]
+    options: CompareOptions,
+}
 
 macro_rules! results {
-    ($($(#[$about:meta])* $name:ident,)*) => {$(
+    ($($(#[$about:meta])* $name:ident($document:ty),)*) => {$(
         $(#[$about])*
         #[derive(Clone, Debug)]
-        pub struct $name(Answer);
+        pub struct $name {
+            document: $document,
+            conclusions: Vec<String>,
+            caveats: Vec<String>,
+            is_as_expected: bool,
+        }
 
         impl $name {
             /// Returns whether the command would exit with 0.
             #[must_use]
             pub fn as_expected(&self) -> bool {
-                self.0.is_expected
+                self.is_as_expected
             }
 
             /// Returns the findings, as sentences for people.
             #[must_use]
             pub fn conclusions(&self) -> Vec<&str> {
-                items(&self.0.document["conclusions"]).filter_map(Value::as_str).collect()
+                self.conclusions.iter().map(String::as_str).collect()
             }
 
             /// Returns the reasons to doubt them.
             #[must_use]
             pub fn caveats(&self) -> &[String] {
-                &self.0.caveats
+                &self.caveats
             }
 
             /// Returns the document that the command prints with `--json`.
             #[must_use]
             pub fn to_json(&self) -> String {
-                self.0.document.to_string()
+                to_json(&self.document).to_string()
             }
         }
     )*};
@@ -49,45 +84,111 @@ macro_rules! results {
 
 results! {
     /// The result of [`Sim::compare`].
-    Comparison,
+    Comparison(compare::study::document::Document),
     /// The result of [`Sim::sweep`].
-    Sweep,
+    Sweep(sweep::document::Document),
     /// The result of [`Sim::capacity`].
-    Capacity,
+    Capacity(capacity::document::Document),
 }
 
 impl Sim {
     /// Runs `squall compare` with these options, such as `["--vary=attempts=1,3", "--gate=availability>=-1%"]`.
     pub fn compare<'a>(&self, options: impl IntoIterator<Item = &'a str>) -> Result<Comparison, Error> {
-        self.study("compare", &Vec::from_iter(options)).map(Comparison).map_err(error)
+        self.run_comparison(&Vec::from_iter(options))
     }
 
     /// Runs `squall sweep` with these options, such as `["--vary=loss=0%..20%", "--metric=availability"]`.
     pub fn sweep<'a>(&self, options: impl IntoIterator<Item = &'a str>) -> Result<Sweep, Error> {
-        self.study("sweep", &Vec::from_iter(options)).map(Sweep).map_err(error)
+        self.run_sweep(&Vec::from_iter(options))
     }
 
     /// Runs `squall capacity` with these options, such as `["--require=latency_ms_p99<=300ms"]`.
     pub fn capacity<'a>(&self, options: impl IntoIterator<Item = &'a str>) -> Result<Capacity, Error> {
-        self.study("capacity", &Vec::from_iter(options)).map(Capacity).map_err(error)
+        self.run_capacity(&Vec::from_iter(options))
     }
 
-    fn study(&self, name: &str, options: &[&str]) -> Result<Answer, CliError> {
-        let mut names = options.iter().filter_map(|option| option.split('=').next());
-        if let Some(option) = names.find(|option| ONLY_FOR_COMMANDS.contains(option)) {
-            return Err(cli_error(format!("{option} requires the command line; see `squall::main!`")));
+    fn run_comparison(&self, words: &[&str]) -> Result<Comparison, Error> {
+        let (ComparisonWithOthers { others, options }, overrides) = self.parse("compare", words)?;
+        let scenarios = [vec![self.scenario.clone()], others].concat();
+        let mut request = options
+            .request(scenarios, overrides)
+            .map_err(|CliError::CannotRun(reason)| Error::of(format!("{reason:#}")))?;
+        request.seeds = self.study_seeds(request.seeds)?;
+        let study = compare::study::Study::new(request, &|_| {}).map_err(Error::of)?;
+        check_determinism(&study.plan.candidates, study.plan.seeds.start)?;
+        study.plan.check_metrics().map_err(Error::of)?;
+        let findings = study.run(&mut Campaign::new(options.jobs, &(), &NEVER_STOPS)).map_err(Error::of)?;
+        Ok(Comparison {
+            document: findings.document(),
+            conclusions: findings.review.conclusions(),
+            caveats: findings.caveats(),
+            is_as_expected: findings.is_as_expected(),
+        })
+    }
+
+    fn run_sweep(&self, words: &[&str]) -> Result<Sweep, Error> {
+        let (options, overrides) = self.parse::<SweepOptions>("sweep", words)?;
+        let mut request = options.request(self.scenario.clone(), overrides);
+        request.seeds = self.study_seeds(request.seeds)?;
+        let study = sweep::study::Study::new(request, &|_| {}).map_err(Error::of)?;
+        check_determinism(&study.plan.candidates, study.plan.seeds.start)?;
+        study.plan.check_metrics().map_err(Error::of)?;
+        let findings = study.run(&mut Campaign::new(options.jobs, &(), &NEVER_STOPS)).map_err(Error::of)?;
+        Ok(Sweep {
+            document: findings.document(),
+            conclusions: findings.conclusions(),
+            caveats: findings.caveats.sentences(),
+            is_as_expected: findings.is_as_expected(),
+        })
+    }
+
+    fn run_capacity(&self, words: &[&str]) -> Result<Capacity, Error> {
+        let (options, overrides) = self.parse::<CapacityOptions>("capacity", words)?;
+        let mut request = options.request(self.scenario.clone(), overrides);
+        request.seeds = self.study_seeds(request.seeds)?;
+        let study = capacity::Study::new(request).map_err(Error::of)?;
+        determinism_guard::sample(&[&study.loaded], study.seeds.start).map_err(Error::of)?;
+        let control = capacity::Control {
+            jobs: options.jobs,
+            progress: &(),
+            on_row: &|_| {},
+            stop: &NEVER_STOPS,
+            log: None,
+        };
+        let found = study.run(control).map_err(Error::of)?;
+        let document = found.document();
+        Ok(Capacity {
+            conclusions: document.conclusions.clone(),
+            document,
+            caveats: caveats(&found).sentences().into_iter().chain(doubts(&found)).collect(),
+            is_as_expected: found.is_as_expected(),
+        })
+    }
+
+    /// Returns a study's own options, and all overrides.
+    fn parse<T: Args>(&self, study: &'static str, words: &[&str]) -> Result<(T, Vec<String>), Error> {
+        let mut names = words.iter().filter_map(|word| word.split('=').next());
+        if let Some(name) = names.find(|name| ONLY_FOR_COMMANDS.contains(name)) {
+            return Err(Error::of(format!("{name} requires the command line; see `squall::main!`")));
         }
-        let mut words = vec!["squall".into(), name.into(), self.scenario.clone()];
-        words.extend(self.overrides.iter().map(|line| format!("--set={line}")));
-        words.extend(self.seeds.map(|count| format!("--seeds={count}")));
-        words.extend(options.iter().map(ToString::to_string));
-        let mut command = Cli::try_parse_from(words).map_err(cli_error)?.command;
-        command.complete_overrides()?;
-        match command {
-            Command::Compare(args) => compare::answer(&args, &NEVER_STOPS),
-            Command::Sweep(args) => sweep::answer(&args, &NEVER_STOPS),
-            Command::Capacity(args) => capacity::answer(&args, &NEVER_STOPS),
-            _ => unreachable!("{name} is a study"),
+        let words = words.iter().filter(|word| !WITHOUT_EFFECT.contains(word));
+        let matches = Options::<T>::command().name(study).try_get_matches_from(words).map_err(Error::of)?;
+        let Options { set, limits, study } = Options::from_arg_matches(&matches).map_err(Error::of)?;
+        let mut overrides = [self.overrides.clone(), set].concat();
+        override_files::expand(&mut overrides).map_err(Error::of)?;
+        limits.set(&mut overrides);
+        Ok((study, overrides))
+    }
+
+    /// Returns the seeds of [`Sim::seeds`], or else those of the option.
+    fn study_seeds(&self, of_option: Option<Range<u64>>) -> Result<Option<Range<u64>>, Error> {
+        match (self.seeds, of_option) {
+            (None, of_option) => Ok(of_option),
+            (Some(_), Some(_)) => {
+                Err(Error::of("both `Sim::seeds` and --seeds select the seeds; remove one"))
+            }
+            (Some(0), None) => Err(Error::of("a study requires at least one seed")),
+            (Some(count), None) => Ok(Some(1..count.saturating_add(1))),
         }
     }
 }
@@ -96,34 +197,34 @@ impl Comparison {
     /// Returns the labels of the candidates, such as `attempts=3`.
     #[must_use]
     pub fn candidates(&self) -> Vec<&str> {
-        texts(&self.0.document["candidates"], "label")
+        self.document.usual.candidates.iter().map(|candidate| candidate.label.as_str()).collect()
     }
 
     /// Returns a candidate's mean of a metric that was compared.
     #[must_use]
     pub fn mean(&self, candidate: &str, metric: &str) -> Option<f64> {
-        self.0.document["metrics"][metric]["candidates"][candidate]["mean"].as_f64()
+        finite(self.document.usual.metrics.get(metric)?.candidates.get(candidate)?.mean)
     }
 
     /// Returns the 95% interval of a candidate's difference from the baseline.
     #[must_use]
     pub fn difference(&self, candidate: &str, metric: &str) -> Option<(f64, f64)> {
-        let pair = items(&self.0.document["metrics"][metric]["pairs"])
-            .find(|pair| pair["candidate"] == candidate)?;
-        let mean = pair["difference"].as_f64()?;
-        pair["ci95"].as_f64().map(|half| (mean - half, mean + half))
+        let pair =
+            self.document.usual.metrics.get(metric)?.pairs.iter().find(|pair| pair.candidate == candidate)?;
+        let half = pair.ci95?;
+        finite(pair.difference - half).zip(finite(pair.difference + half))
     }
 
     /// Returns the best candidate in a metric, without bad days. That is the baseline unless another is proven better.
     #[must_use]
     pub fn best(&self, metric: &str) -> Option<&str> {
-        self.0.document["metrics"][metric]["best"].as_str()
+        self.document.usual.metrics.get(metric)?.best.as_deref()
     }
 
     /// Returns the candidates that `--bad-days` recommends. Without that option, there are none.
     #[must_use]
     pub fn recommended(&self) -> Vec<&str> {
-        items(&self.0.document["advice"]["choose"]).filter_map(Value::as_str).collect()
+        self.document.all_days.iter().flat_map(|days| &days.advice.choose).map(String::as_str).collect()
     }
 }
 
@@ -131,20 +232,19 @@ impl Sweep {
     /// Returns the labels of the points, such as `loss=5%`.
     #[must_use]
     pub fn points(&self) -> Vec<&str> {
-        texts(&self.0.document["points"], "label")
+        self.document.points.iter().map(|point| point.label.as_str()).collect()
     }
 
     /// Returns a point's mean of a metric that was measured.
     #[must_use]
     pub fn mean(&self, point: &str, metric: &str) -> Option<f64> {
-        items(&self.0.document["points"]).find(|own| own["label"] == point)?["metrics"][metric]["mean"]
-            .as_f64()
+        finite(self.document.points.iter().find(|own| own.label == point)?.metrics.get(metric)?.mean)
     }
 
     /// Returns the best point by `--minimize` or `--maximize`, if one meets the bounds.
     #[must_use]
     pub fn best(&self) -> Option<&str> {
-        self.0.document["best"].as_str()
+        self.document.best.as_deref()
     }
 }
 
@@ -152,24 +252,21 @@ impl Capacity {
     /// Returns `healthy`, and then the name of each failure.
     #[must_use]
     pub fn days(&self) -> Vec<&str> {
-        texts(&self.0.document["days"], "name")
+        self.document.days.iter().map(|day| day.name.as_str()).collect()
     }
 
     /// Returns the operations per second on one of those days, if any load meets the objective.
     #[must_use]
     pub fn per_second(&self, day: &str) -> Option<f64> {
-        items(&self.0.document["days"]).find(|own| own["name"] == day)?["capacity"].as_f64()
+        self.document.days.iter().find(|own| own.name == day)?.capacity
     }
 }
 
-fn error(CliError::CannotRun(reason): CliError) -> Error {
-    Error(format!("{reason:#}"))
+fn check_determinism(candidates: &[Candidate], seed: u64) -> Result<(), Error> {
+    let scenarios: Vec<_> = candidates.iter().map(|candidate| &candidate.loaded).collect();
+    determinism_guard::sample(&scenarios, seed).map_err(Error::of)
 }
 
-fn items(list: &Value) -> impl Iterator<Item = &Value> {
-    list.as_array().into_iter().flatten()
-}
-
-fn texts<'a>(list: &'a Value, key: &str) -> Vec<&'a str> {
-    items(list).filter_map(|item| item[key].as_str()).collect()
+fn finite(value: f64) -> Option<f64> {
+    value.is_finite().then_some(value)
 }

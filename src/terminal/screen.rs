@@ -4,8 +4,10 @@ use std::fmt::{self, Display};
 use std::path::Path;
 
 use reports::pages::atomic_write::PAGE;
+use scenarios::campaigns::Candidate;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::replay::command;
+use studies::findings::failed_checks::FailedChecks;
 
 #[derive(Clone, Debug, Default)]
 pub struct Screen {
@@ -34,6 +36,13 @@ impl Screen {
     /// Suggests the command `verb` for one run.
     pub fn suggest_run(&mut self, purpose: &'static str, verb: &str, loaded: &ValidScenario, seed: u64) {
         self.suggest(purpose, command(verb, &loaded.name, &loaded.overrides, seed));
+    }
+
+    /// Suggests the command for a run of a study that fails a check.
+    pub fn suggest_failure(&mut self, checks: &FailedChecks, candidates: &[Candidate]) {
+        if let Some(run) = checks.first_failure() {
+            self.suggest_run("a failure", "run", &candidates[run.candidate].loaded, run.seed);
+        }
     }
 }
 

@@ -10,7 +10,7 @@ use scenarios::runner::{RunOptions, run};
 use studies::advise::requirements::Subject;
 use studies::advise::requirements_file::Consistency;
 use studies::advise::result::Evidence;
-use studies::advise::{Advice, BasicRequirements, Requirements, STARTER, Study};
+use studies::advise::{Advice, BasicRequirements, Findings, Requirements, STARTER, Study};
 
 fn study(set: &[&str], seeds: std::ops::Range<u64>) -> Study {
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();
@@ -108,7 +108,7 @@ fn a_requirement_that_decides_is_named_with_the_value_that_tips() {
 fn simulated_candidates_show_what_their_protocols_promise() {
     let study = study(&["downtime=5s", "nodes=3", "keys=1000"], 1..2);
     let stop = AtomicBool::new(false);
-    let (study, advice, _) = study.run(&mut Campaign::new(2, &(), &stop));
+    let Findings { study, advice, .. } = study.run(&mut Campaign::new(2, &(), &stop));
     let of = |name: &str| {
         let index = study.designs.iter().position(|item| item.0.name == name).expect(name);
         &advice.evidence[index]
@@ -164,8 +164,8 @@ impl Advised {
     fn on(text: &str) -> Advised {
         let requirements = Requirements::parse(text, "test", &[]).unwrap_or_else(|reason| panic!("{reason}"));
         let study = Study::of(requirements, 1..2).unwrap_or_else(|reason| panic!("{reason}"));
-        let (study, advice, worlds) = study.run(&mut Campaign::new(1, &(), &AtomicBool::new(false)));
-        Advised(study, advice, worlds)
+        let Findings { study, advice, runs, .. } = study.run(&mut Campaign::new(1, &(), &AtomicBool::new(false)));
+        Advised(study, advice, runs)
     }
 
     fn of(&self, label: &str) -> &Evidence {
@@ -208,7 +208,7 @@ fn latency_excludes_the_failover_and_the_second_reading_can_reject_a_choice() {
     assert!(found.of("Raft, 3 nodes").latency_ms[1].is_some_and(|ms| (3.0..4.0).contains(&ms)));
     assert_eq!(found.choice(), Some("synchronous standby and witness, 2 nodes"));
 
-    let Advised(study, advice, worlds) = found;
+    let Advised(study, advice, runs) = found;
     let key = RunKey { seed: 1, candidate: advice.choice.expect("a choice") };
     for (reading, value) in
         [("audit_outage_ms", 31e3), ("audit_lost_writes", 1.0), ("audit_consistency", 1.0)]

@@ -34,6 +34,13 @@ fn runs_and_studies_have_the_documents_of_their_commands() {
 }
 
 #[test]
+fn a_comparison_takes_more_scenarios_overrides_and_limits() {
+    let options = ["raft/healthy", "--set=loss=1%", "--max-events=9000000", "--seeds=1", "--all"];
+    let compared = Sim::open("solo/restart").set("checks=[]").compare(options).unwrap();
+    assert_agrees(&compared.to_json(), compared.as_expected(), "compare", &options);
+}
+
+#[test]
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_text_has_a_capacity_and_bad_days() {
     let sim = Sim::from_text(
@@ -55,6 +62,8 @@ fn bad_input_is_an_error() {
         (sim.clone().seeds(0).explore().unwrap_err(), "at least one seed"),
         (sim.compare(["--varry=loss=0,1"]).unwrap_err(), "--vary"),
         (sim.capacity(["--out=report"]).unwrap_err(), "requires the command line"),
+        (sim.clone().seeds(2).capacity(["--seeds=3"]).unwrap_err(), "remove one"),
+        (sim.clone().seeds(0).compare(["--vary=loss=0,1"]).unwrap_err(), "at least one seed"),
     ] {
         assert!(error.to_string().contains(words), "{error}");
     }

@@ -3,7 +3,6 @@
 use checks::metric::failure_rate::FailureRate;
 use checks::stats::proportion::Proportion;
 use indexmap::{IndexMap, IndexSet};
-use serde_json::{Value, json};
 
 use super::RunTable;
 
@@ -65,10 +64,5 @@ impl Failures {
             });
         }
         counts.into_iter().filter(|(name, _)| notable.contains(name)).collect()
-    }
-
-    #[must_use]
-    pub fn to_json(self) -> Value {
-        json!({ "failed": self.rate.hits, "runs": self.rate.runs, "interval": self.rate.interval(), "seed": self.first_seed })
     }
 }

@@ -8,6 +8,7 @@ mod alias_tests;
 pub mod explain;
 pub mod field_paths;
 mod glossary;
+pub mod main_metrics;
 mod mentions;
 pub mod short_names;
 #[cfg(test)]

@@ -1,8 +1,8 @@
 //! Writes the results of `compare --gate` as JUnit XML for CI systems.
 
 use output::Target;
+use studies::compare::all_days::review::Review;
 
-use super::review::Review;
 use crate::cli::error::CliError;
 use crate::out_dir::junit::{self, TestCase, TestSuite};
 

@@ -4,9 +4,11 @@ use std::fmt::Write as _;
 
 use scenarios::format::escape::visible;
 use sim_core::types::number::counted;
+use studies::compare::all_days::review::{Review, regression};
+use studies::compare::study::Findings;
 
-use super::findings::Findings;
-use super::review::{NO_BAD_DAYS, Review, caveats, regression};
+use super::answer::NO_BAD_DAYS;
+use super::day_table;
 
 /// Most caveats on the page.
 const CAVEATS_MAX: usize = 8;
@@ -74,7 +76,7 @@ fn verdict(review: &Review) -> String {
         format!("Undecided: {note}")
     } else if review.usual().shown().next().is_none() {
         "Undecided: select metrics with --metric".into()
-    } else if review.days.iter().all(|day| caveats(day).has_idle_setting()) {
+    } else if review.days.iter().all(|day| day.caveats().has_idle_setting()) {
         "Undecided: a setting has no effect on the runs".into()
     } else if balances().any(|balance| balance.worst().is_some()) {
         let gains = balances().all(|balance| !balance.gains.is_empty());
@@ -88,8 +90,8 @@ fn verdict(review: &Review) -> String {
 }
 
 /// `change` has the overrides of `--change`.
-pub(super) fn page(findings: &Findings<'_>, change: &[String]) -> String {
-    let review = findings.review;
+pub(super) fn page(findings: &Findings, change: &[String]) -> String {
+    let review = &findings.review;
     let usual = review.usual();
     let mut text = format!("## {}\n\n{}\n\n", escaped(&verdict(review)), escaped(&usual.found.title));
     for sentence in review.answer().into_iter().chain(review.trades()) {
@@ -101,7 +103,9 @@ pub(super) fn page(findings: &Findings<'_>, change: &[String]) -> String {
     let label = |(c, label): (usize, &String)| {
         if c == usual.found.baseline { format!("{label} (baseline)") } else { label.clone() }
     };
-    for (index, row) in review.table(usual.found.labels.iter().enumerate().map(label)).iter().enumerate() {
+    for (index, row) in
+        day_table::table(review, usual.found.labels.iter().enumerate().map(label)).iter().enumerate()
+    {
         let _ =
             writeln!(text, "| {} |", row.iter().map(|cell| escaped(cell)).collect::<Vec<_>>().join(" | "));
         if index == 0 {
@@ -151,7 +155,7 @@ fn all_caveats(review: &Review) -> Vec<String> {
         review.caveats().sentences().into_iter().chain(limits.take(1).map(String::from)).collect();
     let known = all.clone();
     for day in &review.days[1..] {
-        let own = caveats(day).sentences().into_iter().filter(|sentence| !known.contains(sentence));
+        let own = day.caveats().sentences().into_iter().filter(|sentence| !known.contains(sentence));
         all.extend(own.map(|sentence| format!("{}: {sentence}", day.name())));
     }
     let more = all.len().saturating_sub(CAVEATS_MAX) as u64;

@@ -2,41 +2,35 @@
 
 use checks::metric::is_latency;
 use reports::data::estimate::Estimate;
-use scenarios::campaigns::RunTable;
 use scenarios::format::escape::quoted;
 use scenarios::runner::replay::command;
 use sim_core::types::number::{counted, difference_with_interval, percent_trimmed, rounded_to};
+use studies::compare::MetricComparison;
 use studies::compare::all_days::refutation::SEEDS_TO_SCREEN;
-use studies::compare::review::Judged;
-use studies::compare::{Comparison, MetricComparison};
+use studies::compare::all_days::review::Review;
+use studies::compare::judged::Judged;
+use studies::compare::study::Findings;
+use studies::findings::curves::estimate;
+use studies::findings::trend;
 use studies::options::metric::direction_name;
 
-use super::findings::Findings;
-use super::review::Review;
-use super::{overview, phase_table};
-use crate::study::curves::estimate;
-use crate::study::trend;
+use super::answer::answer;
+use super::{day_table, overview, phase_table};
 use crate::terminal::phrases::quantile;
 use crate::terminal::plot::plot;
 use crate::terminal::screen::Screen;
 use crate::terminal::table::Column::{Left, Right};
 use crate::terminal::table::Table;
 
-/// Returns the mean share of a candidate's operations that did not succeed.
-pub(super) fn error_rate(result: &Comparison, runs: &RunTable, candidate: usize) -> Option<f64> {
-    let rates = runs.values(&result.seeds, candidate, "error_rate").filter(|rates| !rates.is_empty())?;
-    Some(rates.iter().sum::<f64>() / rates.len() as f64)
-}
-
 /// Formats a comparison: in detail with selected metrics or `all`, and otherwise as a summary.
-pub(super) fn summary(findings: &Findings<'_>, has_files: bool, all: bool) -> String {
-    let review = findings.review;
+pub(super) fn summary(findings: &Findings, has_files: bool, all: bool) -> String {
+    let review = &findings.review;
     let Judged { plan, found: result, runs, reservations, .. } = review.usual();
     let is_brief = !all && plan.metrics.is_empty();
     let is_about_failure =
         is_brief && findings.saved_run.as_ref().is_some_and(|run| run.fails_with(result.baseline));
     let caveats = if is_about_failure { review.caveats().of_verdicts() } else { review.caveats() };
-    let mut screen = Screen { answer: findings.answer(), caveats: caveats.sentences(), ..Screen::default() };
+    let mut screen = Screen { answer: answer(findings), caveats: caveats.sentences(), ..Screen::default() };
     screen.caveats.extend(findings.doubt());
     if result.stopped {
         screen.answer.insert(
@@ -54,7 +48,7 @@ pub(super) fn summary(findings: &Findings<'_>, has_files: bool, all: bool) -> St
     );
     if !is_brief {
         let tables: Vec<String> =
-            result.metrics.iter().map(|(name, metric)| details(result, runs, name, metric)).collect();
+            result.metrics.iter().map(|(name, metric)| details(review.usual(), name, metric)).collect();
         let others = result.conclusions.iter().filter(|sentence| !screen.answer.contains(sentence));
         let others: Vec<String> = others.cloned().chain(findings.checks.bound("candidate")).collect();
         screen.evidence.extend([tables.join("\n") + &seeds, failures(findings), others.join("\n")]);
@@ -78,13 +72,13 @@ pub(super) fn summary(findings: &Findings<'_>, has_files: bool, all: bool) -> St
     screen.to_string() + &if review.has_bad_days() { bad_days(review) } else { String::new() }
 }
 
-fn suggest(findings: &Findings<'_>, has_files: bool, screen: &mut Screen) {
+fn suggest(findings: &Findings, has_files: bool, screen: &mut Screen) {
     let Judged { plan, found: result, .. } = findings.review.usual();
     if let Some(cure) = findings.saved_run.as_ref().and_then(|run| run.first_cure(result.baseline)) {
         let loaded = &plan.candidates[cure].loaded;
         screen.suggest("test the fix", command("hunt", &loaded.name, &loaded.overrides, None));
     } else {
-        findings.checks.suggest_run(&plan.candidates, screen);
+        screen.suggest_failure(&findings.checks, &plan.candidates);
     }
     if let Some(command) = result.metastable_command() {
         screen.suggest("more load", command);
@@ -98,7 +92,7 @@ fn suggest(findings: &Findings<'_>, has_files: bool, screen: &mut Screen) {
 }
 
 /// Formats each candidate's failure rates, if a check fails.
-fn failures(findings: &Findings<'_>) -> String {
+fn failures(findings: &Findings) -> String {
     let columns = findings.checks.columns(&findings.metrics);
     if columns.is_empty() {
         return String::new();
@@ -112,9 +106,9 @@ fn failures(findings: &Findings<'_>) -> String {
 }
 
 /// Formats the table of one metric.
-fn details(result: &Comparison, runs: &RunTable, name: &str, metric: &MetricComparison) -> String {
-    let error_rates: Vec<f64> =
-        (0..result.labels.len()).map(|c| error_rate(result, runs, c).unwrap_or(0.0)).collect();
+fn details(day: &Judged, name: &str, metric: &MetricComparison) -> String {
+    let result = &day.found;
+    let error_rates: Vec<f64> = (0..result.labels.len()).map(|c| day.error_rate(c).unwrap_or(0.0)).collect();
     let better = match direction_name(metric.better) {
         "unknown" => String::new(),
         way => format!(" ({way} is better)"),
@@ -161,7 +155,9 @@ fn bad_days(review: &Review) -> String {
     let mut legend = Table::new(2, &[Left(0)]);
     labels.iter().enumerate().for_each(|(c, label)| legend.row([format!("#{}", c + 1), label.clone()]));
     let mut table = Table::new(2, &[Left(0), Left(0), Right(10)]);
-    review.table((1..=labels.len()).map(|c| format!("#{c}"))).into_iter().for_each(|row| table.row(row));
+    day_table::table(review, (1..=labels.len()).map(|c| format!("#{c}")))
+        .into_iter()
+        .for_each(|row| table.row(row));
     let confirmed = review.days.iter().filter(|day| day.is_bad_day() && !day.is_incomplete());
     let seeds = confirmed.map(|day| day.found.seeds.len()).min().unwrap_or(0);
     let tried = review.coverage.as_ref().map_or(0, |coverage| coverage.tried.len());

@@ -6,6 +6,7 @@ use checks::metric::failure_rate::FailureRate;
 use checks::metric::is_per_client;
 use checks::stats::proportion::Proportion;
 use models::interface::external::FAILED;
+use scenarios::catalog::main_metrics::MainMetrics;
 use scenarios::explore::{Exploration, Explored, SeedRun};
 use scenarios::format::limits::CHECK;
 use scenarios::format::schema::CheckSpec;
@@ -15,7 +16,7 @@ use sim_core::types::number::{counted, mean_with_interval};
 
 use crate::terminal::phrases;
 use crate::terminal::screen::Screen;
-use crate::terminal::summary::metrics::{MainMetrics, shows_zero};
+use crate::terminal::summary::metrics::shows_zero;
 use crate::terminal::table::Column::{Left, Right};
 use crate::terminal::table::Table;
 

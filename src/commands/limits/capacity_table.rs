@@ -1,40 +1,14 @@
 //! The tables of `capacity`.
 
 use sim_core::types::number::{duration, milliseconds, percent_trimmed, short, trimmed};
+use studies::capacity::wording::{amount, busiest, rate, resource};
 use studies::capacity::{Capacity, DayCapacity, Demand, LoadPoint};
 
 use crate::terminal::table::Column::{Left, Right};
 use crate::terminal::table::Table;
 
-pub(super) fn rate(rate: f64) -> String {
-    format!("{}/s", short(rate))
-}
-
-pub(super) fn resource(demand: &Demand) -> String {
-    format!("{} of {}", demand.resource, demand.of)
-}
-
 fn calculation(Demand { units, seconds, rate: most, .. }: &Demand) -> String {
     format!("{} ÷ {} = {}", trimmed(*units, 2), duration(1e9 * seconds), rate(*most))
-}
-
-/// Formats a capacity, with the lowest one that the unknown numbers allow.
-pub(super) fn amount(day: &DayCapacity) -> String {
-    match (day.capacity, day.doubt()) {
-        (None, None) => "none".into(),
-        (Some(most), None) if day.high.is_none() => format!("over {}", rate(most)),
-        (Some(most), None) => rate(most),
-        (_, Some((least, _))) if day.high.is_none() => format!("{} or more", rate(least)),
-        (_, Some((least, most))) => format!("{} to {}", short(least), rate(most)),
-    }
-}
-
-/// Returns the bottleneck, or the busiest resource at the lower end of a range.
-pub(super) fn busiest(day: &DayCapacity) -> Option<&Demand> {
-    match day.doubt() {
-        Some(_) => day.tightest.as_ref().or(day.by_hand.as_ref()),
-        None => day.capacity.and(day.bottleneck.as_ref().or(day.by_hand.as_ref())),
-    }
 }
 
 pub(super) fn table(found: &Capacity) -> (Vec<String>, Vec<Vec<String>>) {

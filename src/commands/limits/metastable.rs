@@ -6,12 +6,12 @@ use std::process::ExitCode;
 
 use checks::stats::proportion::Proportion;
 use clap::{Args, ValueHint};
-use scenarios::campaigns::caveat_tally::CaveatTally;
 use scenarios::campaigns::folder::Folder;
 use scenarios::campaigns::log::WORLDS;
 use sim_core::Ratio;
+use studies::document::to_json;
 use studies::metastable::setup::{SearchOptions, Setup};
-use studies::metastable::{Region, Search, StabilityMap, Threshold};
+use studies::metastable::{Findings, Region, Threshold};
 use studies::options::goal::Requirement;
 use studies::options::parameter::Parameter;
 
@@ -21,7 +21,6 @@ use crate::cli::signals::{self, on_ctrl_c};
 use crate::cli::{campaign, determinism_guard};
 use crate::out_dir::folder::{self, Contents};
 use crate::out_dir::{charts, tables};
-use crate::study::failed_checks::FailedChecks;
 use crate::terminal;
 use crate::terminal::progress::ProgressMeter;
 use crate::terminal::screen::Screen;
@@ -74,9 +73,9 @@ pub fn metastable(args: &MetastableArgs) -> Result<ExitCode, CliError> {
         size: args.size.clone(),
         load: args.load.clone(),
         recovered: args.recovered.clone(),
+        tolerance: Some(args.tolerance.get()),
     };
-    let range = args.seeds.from..args.seeds.until;
-    let mut setup = Setup::new(&args.scenario.scenario, &args.scenario.set, wanted, range)?;
+    let setup = Setup::new(&args.scenario.scenario, &args.scenario.set, wanted, args.seeds.range())?;
     if let Some(code) = determinism_guard::check_sample(
         [&scenarios::resolve::load(&setup.scenario, &setup.overrides)?],
         args.seeds.from,
@@ -90,7 +89,6 @@ pub fn metastable(args: &MetastableArgs) -> Result<ExitCode, CliError> {
             say!("squall: {} is {path}", typed.path);
         }
     }
-    setup.tolerance = args.tolerance.get().max(0.001);
     say!(
         "squall: {}: {} from {} to {}; a run has recovered if {}",
         setup.scenario,
@@ -105,36 +103,23 @@ pub fn metastable(args: &MetastableArgs) -> Result<ExitCode, CliError> {
     // Treat every stored run as part of this campaign, because the scenarios that the search needs are not known in
     // advance.
     let mut campaign = campaign::open(folder.as_ref(), WORLDS, (args.jobs, &meter, stopping), |_| true)?;
-    let mut search = Search::new(&setup, &mut campaign);
-    let found = meter.follow(|| search.run());
-    let panicked = campaign::report_panics(search.panicked_runs());
-    let (probes, runs) = search.into_runs();
-    let labels: Vec<String> = probes.iter().map(|probe| probe.settings.join(" ")).collect();
-    let caveats = runs.caveats(|probe| Some(labels.get(probe)?));
-    let checks = FailedChecks::of(labels, &runs);
-    let found = found.map(|mut found| {
-        found.conclusions.extend(checks.sentences("trials"));
-        found
-    });
-    let document = |found: &StabilityMap| {
-        let mut document = campaign::with_caveats(found.to_json(&setup), &caveats);
-        document["failed_checks"] = checks.to_json();
-        document
-    };
+    let (findings, trials) = meter.follow(|| setup.run(&mut campaign));
+    let panics = trials.panics.iter().map(|(loaded, seed, message)| (loaded, *seed, message.as_str()));
+    let panicked = campaign::report_panics(panics);
     let write = |out_dir: &Folder| {
-        tables::write_probes(out_dir.path(), &probes, &setup.recovered.metric, &runs);
-        let Ok(found) = &found else { return Ok(()) };
-        out_dir.write("metastable.json", format!("{:#}\n", document(found)).as_bytes())?;
-        charts::write_metastable(&setup, found, &caveats, out_dir.path())
+        tables::write_probes(out_dir.path(), &trials.probes, &setup.recovered.metric, &trials.runs);
+        let Ok(findings) = &findings else { return Ok(()) };
+        out_dir.write("metastable.json", format!("{:#}\n", to_json(&findings.document())).as_bytes())?;
+        charts::write_metastable(findings, out_dir.path())
     };
     let written = campaign::finish(&mut campaign, folder.as_ref(), write);
-    let found = found?;
+    let findings = findings?;
     if args.json {
-        terminal::print_json(&document(&found))?;
+        terminal::print_json(&to_json(&findings.document()))?;
     } else {
-        terminal::print(&summary(&setup, &found, caveats, written).to_string())?;
+        terminal::print(&summary(&findings, written).to_string())?;
     }
-    let otherwise = || if found.stopped { signals::stopped_code() } else { ExitCode::SUCCESS };
+    let otherwise = || if findings.map.stopped { signals::stopped_code() } else { ExitCode::SUCCESS };
     Ok(panicked.unwrap_or_else(otherwise))
 }
 
@@ -175,7 +160,8 @@ pub fn describe_threshold(setup: &Setup, threshold: &Threshold) -> String {
     }
 }
 
-fn summary(setup: &Setup, found: &StabilityMap, caveats: CaveatTally, out: Option<&Path>) -> Screen {
+fn summary(findings: &Findings, out: Option<&Path>) -> Screen {
+    let Findings { setup, map: found, caveats, .. } = findings;
     let name = |value: &Option<(f64, String)>| {
         value.as_ref().map_or("unchanged".to_string(), |(_, text)| text.clone())
     };

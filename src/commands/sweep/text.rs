@@ -3,8 +3,9 @@
 use reports::data::curve::Spacing;
 use scenarios::format::escape::quoted;
 use sim_core::types::number::percent_fixed;
+use studies::sweep::Findings;
 
-use super::report::Report;
+use super::points;
 use crate::terminal::plot::plot;
 use crate::terminal::screen::Screen;
 use crate::terminal::table::Column::{Left, Right};
@@ -13,33 +14,33 @@ use crate::terminal::table::Table;
 /// Most points that the table has without `--all`.
 const POINTS_SHOWN: usize = 20;
 
-pub(super) fn screen(report: &Report<'_>, has_files: bool, all: bool) -> Screen {
+pub(super) fn screen(findings: &Findings, has_files: bool, all: bool) -> Screen {
     let mut screen =
-        Screen { answer: report.conclusions(), caveats: report.caveats.sentences(), ..Screen::default() };
-    if report.result.stopped {
+        Screen { answer: findings.conclusions(), caveats: findings.caveats.sentences(), ..Screen::default() };
+    if findings.result.stopped {
         screen.answer.insert(0, "stopped early: too few runs for a conclusion".into());
     }
-    let curve = report.curves.all.first();
+    let curve = findings.curves.all.first();
     let plot = curve.map(plot).unwrap_or_default();
-    let ranks_settings = report.plan.parameters.len() > 1 && (all || plot.is_empty());
-    screen.evidence = vec![plot, points(report, all)];
+    let ranks_settings = findings.plan.parameters.len() > 1 && (all || plot.is_empty());
+    screen.evidence = vec![plot, points(findings, all)];
     if ranks_settings {
-        screen.evidence.extend(sensitivity(report));
+        screen.evidence.extend(sensitivity(findings));
     }
-    if let Some(found) = &report.thresholds {
-        if let Some(command) = found.onsets.iter().find_map(|onset| found.command(report.plan, onset)) {
+    if let Some(found) = &findings.thresholds {
+        if let Some(command) = found.onsets.iter().find_map(|onset| found.command(&findings.plan, onset)) {
             screen.suggest("a failure", command);
         }
         if found.onsets.iter().any(|onset| onset.passes.is_some()) {
-            screen.suggest("rarer ones", format!("add --seeds {}", 10 * report.result.points[0].worlds));
+            screen.suggest("rarer ones", format!("add --seeds {}", 10 * findings.result.points[0].worlds));
         }
     } else {
-        report.checks.suggest_run(&report.plan.candidates, &mut screen);
-        let can_search = report.plan.spec.latin.is_none()
-            && report.plan.parameters.len() == 1
-            && report.plan.spec.objective.is_none()
+        screen.suggest_failure(&findings.checks, &findings.plan.candidates);
+        let can_search = findings.plan.spec.latin.is_none()
+            && findings.plan.parameters.len() == 1
+            && findings.plan.spec.objective.is_none()
             && curve.is_some_and(|own| own.spacing != Spacing::Names);
-        if let Some(check) = report.checks.with_threshold(&report.metrics).filter(|_| can_search) {
+        if let Some(check) = findings.checks.with_threshold(&findings.metrics).filter(|_| can_search) {
             screen.suggest("its onset", format!("add --threshold {}", quoted(check)));
         }
     }
@@ -50,12 +51,12 @@ pub(super) fn screen(report: &Report<'_>, has_files: bool, all: bool) -> Screen 
 }
 
 /// Formats the table of points. A short one has the points that the answer names, and an even sample of the others.
-fn points(report: &Report<'_>, all: bool) -> String {
-    let order = report.order();
+fn points(findings: &Findings, all: bool) -> String {
+    let order = points::order(findings);
     let onsets =
-        report.thresholds.iter().flat_map(|found| &found.onsets).flat_map(|own| [own.passes, own.fails]);
+        findings.thresholds.iter().flat_map(|found| &found.onsets).flat_map(|own| [own.passes, own.fails]);
     let named: Vec<usize> =
-        onsets.chain([report.result.best]).flatten().chain(report.result.front.clone()).collect();
+        onsets.chain([findings.result.best]).flatten().chain(findings.result.front.clone()).collect();
     let sampled = |position: usize| {
         (0..POINTS_SHOWN).any(|step| position == step * (order.len() - 1) / (POINTS_SHOWN - 1))
     };
@@ -64,7 +65,7 @@ fn points(report: &Report<'_>, all: bool) -> String {
         .enumerate()
         .filter(|(position, point)| all || sampled(*position) || named.contains(point));
     let shown: Vec<usize> = shown.map(|(_, point)| *point).collect();
-    let cells = report.table(&shown);
+    let cells = points::table(findings, &shown);
     let mut table =
         Table::new(0, &[vec![Left(0)], vec![Right(0); cells.numbers.len()], vec![Left(0)]].concat());
     for row in [cells.head].into_iter().chain(cells.rows) {
@@ -77,9 +78,9 @@ fn points(report: &Report<'_>, all: bool) -> String {
     format!("{}  (with 95% intervals{more})", table.render())
 }
 
-fn sensitivity(report: &Report<'_>) -> Vec<String> {
+fn sensitivity(findings: &Findings) -> Vec<String> {
     let mut tables = Vec::new();
-    for (metric, effects) in &report.result.sensitivity {
+    for (metric, effects) in &findings.result.sensitivity {
         let fit = effects
             .r_squared
             .map_or(String::new(), |share| format!(" (the linear fit explains {})", percent_fixed(share, 0)));
@@ -89,7 +90,7 @@ fn sensitivity(report: &Report<'_>) -> Vec<String> {
             "share of the variance".into(),
             format!("standardized coefficient{fit}"),
         ]);
-        for (index, parameter) in report.plan.parameters.iter().enumerate() {
+        for (index, parameter) in findings.plan.parameters.iter().enumerate() {
             let share = effects.first_order[index].map_or("–".to_string(), |share| percent_fixed(share, 0));
             let coefficient =
                 effects.coefficients[index].map_or("–".to_string(), |value| format!("{value:+.2}"));

@@ -10,24 +10,23 @@ use reports::data::{Distributions, Doubts, Failure, MetricOverSeeds};
 use reports::pages::write_studies;
 use scenarios::campaigns::caveat_tally::CaveatTally;
 use scenarios::campaigns::{Candidate, RunKey};
+use scenarios::catalog::main_metrics::MainMetrics;
 use scenarios::explore::Explored;
 use scenarios::format::build_id::program;
 use scenarios::format::escape::{file_argument, quoted};
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::RunOptions;
-use studies::compare::review::{Judged, Regression};
+use studies::compare::all_days::review::Review;
+use studies::compare::judged::{Judged, Regression};
 use studies::compare::{Comparison, MetricComparison};
-use studies::metastable::setup::Setup;
-use studies::metastable::{Region, StabilityMap, Threshold};
+use studies::metastable::{Region, Threshold};
 use studies::options::parameter::Values;
+use studies::{compare, metastable, sweep};
 
 use crate::cli::error::CliError;
-use crate::commands::compare::findings::Findings;
-use crate::commands::compare::phase_table;
-use crate::commands::compare::review::Review;
+use crate::commands::compare::{answer, phase_table};
 use crate::commands::limits::metastable::region_name;
-use crate::commands::sweep;
-use crate::terminal::summary::metrics::MainMetrics;
+use crate::commands::sweep::points;
 
 /// Writes an exploration's charts and report to `dir`.
 pub fn write_exploration(loaded: &ValidScenario, explored: &Explored, dir: &Path) -> Result<(), CliError> {
@@ -77,8 +76,12 @@ pub fn write_exploration(loaded: &ValidScenario, explored: &Explored, dir: &Path
 }
 
 /// Writes a comparison's charts and report to `dir`, and also slides if `slides` is set.
-pub fn write_comparison(findings: &Findings<'_>, dir: &Path, slides: bool) -> Result<(), CliError> {
-    let review = findings.review;
+pub fn write_comparison(
+    findings: &compare::study::Findings,
+    dir: &Path,
+    slides: bool,
+) -> Result<(), CliError> {
+    let review = &findings.review;
     let (found, caveats) = (&review.usual().found, &review.caveats());
     let phases = phase_table::table(found);
     let metric = |(name, metric): (&String, &MetricComparison)| {
@@ -111,7 +114,7 @@ pub fn write_comparison(findings: &Findings<'_>, dir: &Path, slides: bool) -> Re
         baseline: found.baseline,
         worlds: found.seeds.len() as u64,
         metrics,
-        conclusions: beside_answer(&findings.conclusions(), caveats),
+        conclusions: beside_answer(&answer::page_conclusions(findings), caveats),
         origin: origin(found),
         replay: found.command.clone(),
         phases,
@@ -176,9 +179,9 @@ fn origin(found: &Comparison) -> String {
 }
 
 /// Writes a sweep's charts and report to `dir`.
-pub fn write_sweep(report: &sweep::Report<'_>, dir: &Path) -> Result<(), CliError> {
-    let sweep::Report { plan, result: found, metrics, caveats, .. } = report;
-    let point = |item: &studies::sweep::analyze::PointResult| reports::data::sweep::Point {
+pub fn write_sweep(findings: &sweep::Findings, dir: &Path) -> Result<(), CliError> {
+    let sweep::Findings { plan, result: found, metrics, caveats, .. } = findings;
+    let point = |item: &sweep::analyze::PointResult| reports::data::sweep::Point {
         label: item.label.clone(),
         values: item.values.clone(),
         coordinates: item.coordinates.clone(),
@@ -200,7 +203,7 @@ pub fn write_sweep(report: &sweep::Report<'_>, dir: &Path) -> Result<(), CliErro
                 log: matches!(&parameter.values, Values::Range(range) if range.log),
             })
             .collect(),
-        grid: plan.spec.latin.is_none() && report.thresholds.is_none(),
+        grid: plan.spec.latin.is_none() && findings.thresholds.is_none(),
         points: found.points.iter().map(point).collect(),
         best: found.best,
         pareto: plan
@@ -217,21 +220,18 @@ pub fn write_sweep(report: &sweep::Report<'_>, dir: &Path) -> Result<(), CliErro
                 parameters: item.coefficients.iter().copied().zip(item.first_order.iter().copied()).collect(),
             })
             .collect(),
-        conclusions: beside_answer(&report.conclusions(), caveats),
+        conclusions: beside_answer(&findings.conclusions(), caveats),
         metrics: metrics.to_vec(),
     };
-    write_studies::write_sweep_with(&input, &report.curves, report.table(&report.order()), dir)
+    let table = points::table(findings, &points::order(findings));
+    write_studies::write_sweep_with(&input, &findings.curves, table, dir)
         .context("cannot write the pictures")?;
     Ok(())
 }
 
 /// Writes a metastability search's stability map and report to `dir`.
-pub fn write_metastable(
-    setup: &Setup,
-    found: &StabilityMap,
-    caveats: &CaveatTally,
-    dir: &Path,
-) -> Result<(), CliError> {
+pub fn write_metastable(findings: &metastable::Findings, dir: &Path) -> Result<(), CliError> {
+    let metastable::Findings { setup, map: found, caveats, .. } = findings;
     let name = |value: &Option<(f64, String)>| {
         value.as_ref().map_or("unchanged".to_string(), |(_, text)| text.clone())
     };

@@ -1,45 +1,14 @@
 //! The metrics in a run's summary: which of them to show, and whether latencies are steady.
 
 use checks::metric::declaration::Kind;
-use checks::metric::{MetricDescriptor, is_per_client, kind, resolution};
+use checks::metric::{is_per_client, kind, resolution};
 use checks::stats::warm_up::{SteadyState, steady_state};
-use scenarios::format::schema::CheckSpec;
+use scenarios::catalog::main_metrics::MainMetrics;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::Outcome;
 use sim_core::types::number::{moment, number};
 
 use crate::terminal::{phrases, services, table};
-
-/// Metrics that the summary shows by default, the most important first.
-const HEADLINES: [&str; 14] = [
-    "availability",
-    "latency_ms_p99",
-    "latency_ms_p50",
-    "throughput_per_s",
-    "outage_ms_longest",
-    "recover_heal_ms",
-    "recovery_point_ms",
-    "recovery_time_ms",
-    "leader_changes",
-    "messages_per_operation",
-    "operations",
-    "server_messages_per_operation",
-    "stable_latency_ms_p50",
-    "stable_latency_ms_max",
-];
-
-/// Metrics of lost or unfinished work, which the summary always shows if nonzero. In a name, a part in angle brackets
-/// is a wildcard.
-const WARNINGS: [&str; 8] = [
-    "lost_writes",
-    "jobs_lost",
-    "dead_letters",
-    "backlog",
-    "operations_in_flight",
-    "lag_<group>_max",
-    "unhandled_<group>",
-    "measure_lag_max",
-];
 
 /// Formats the table of metrics, and the line that says whether latency reached a steady state.
 pub fn metrics(loaded: &ValidScenario, outcome: &Outcome, show_all: bool) -> String {
@@ -54,31 +23,6 @@ pub fn metrics(loaded: &ValidScenario, outcome: &Outcome, show_all: bool) -> Str
         })
         .collect();
     metric_table(outcome, |name| is_shown(name) || resolutions.contains(&name)) + &steady(outcome)
-}
-
-/// The metrics that a summary shows by default: those that the scenario's checks or the "Look for" hint of its header
-/// comment name, and those in `WARNINGS` and `HEADLINES`.
-pub struct MainMetrics {
-    checks: Vec<String>,
-    look_for: String,
-}
-
-impl MainMetrics {
-    pub fn of(loaded: &ValidScenario) -> MainMetrics {
-        let checks = loaded.scenario.all_checks().map(CheckSpec::name).collect();
-        MainMetrics { checks, look_for: loaded.opening().look_for }
-    }
-
-    /// Returns the importance of a main metric, 0 for the highest. Returns `None` for other metrics.
-    pub fn rank(&self, name: &str) -> Option<usize> {
-        let is_checked = self.checks.iter().any(|check| check.split(' ').any(|word| word == name));
-        if is_checked || self.look_for.contains(&format!("`{name}`")) {
-            return Some(0);
-        }
-        // Lost or unfinished work matters more than any headline except availability and tail latency.
-        let mut known = HEADLINES[..2].iter().chain(&WARNINGS).chain(&HEADLINES[2..]);
-        known.position(|known| MetricDescriptor::neutral(known, "").matches(name)).map(|index| index + 1)
-    }
 }
 
 /// Formats the metrics that `is_told` selects. If it selects fewer than 3, the first 12 metrics are shown too. A footer

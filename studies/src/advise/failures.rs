@@ -1,10 +1,11 @@
 //! Builds a candidate's fault plan: each required failure in turn, followed by a quiet period.
 
 use sim_core::faults::{Fault, PlannedFault, Trigger, TriggerCondition};
-use sim_core::{Crash, PartitionShape, SimDuration, Target};
+use sim_core::{Crash, SimDuration, Target};
 
 use super::candidates::{Coordinator, Design, START};
 use super::requirements_file::{COUNT_MAX, Disaster};
+use crate::bad_days::faults;
 
 /// The quiet period before the first failure and after each failure.
 const QUIET_PERIOD: SimDuration = SimDuration::secs(20);
@@ -45,32 +46,30 @@ impl FailurePlan {
         let mut plan = FailurePlan { lines: Vec::new(), at: START + QUIET_PERIOD, duration: lasts };
         for failure in &requirements.survives {
             match failure {
-                Disaster::Node => {
-                    plan.isolate_and_crash(Crash::Wipe, design.architecture.worst.as_ref(), vec!["n0".into()])
-                }
+                Disaster::Node => plan.isolate_and_crash(
+                    Fault::Crash(Crash::Wipe),
+                    design.architecture.worst.as_ref(),
+                    vec!["n0".into()],
+                ),
                 Disaster::Zone => {
                     // Skip the zones in which no design has a node.
                     for zone in 0..sites.zones().min(requirements.nodes.min(COUNT_MAX) + 1) {
-                        plan.isolate_and_crash(
-                            Crash::LoseUnsynced,
-                            None,
-                            members(design, zone, sites.zones()),
-                        );
+                        plan.isolate_and_crash(faults::crash(), None, members(design, zone, sites.zones()));
                     }
                 }
                 Disaster::Region => {
                     for region in 0..sites.regions() {
                         plan.isolate_and_crash(
-                            Crash::LoseUnsynced,
+                            faults::crash(),
                             None,
                             members(design, region, sites.regions()),
                         );
                     }
                 }
                 // With two regions, isolating one also isolates the other, so one partition is enough.
-                Disaster::Partition if sites.regions() == 2 => plan.add_partition(sides(design, 0)),
+                Disaster::Partition if sites.regions() == 2 => plan.add_partition(cut_off(design, 0)),
                 Disaster::Partition => {
-                    (0..sites.regions()).for_each(|own| plan.add_partition(sides(design, own)))
+                    (0..sites.regions()).for_each(|own| plan.add_partition(cut_off(design, own)))
                 }
             }
         }
@@ -79,7 +78,7 @@ impl FailurePlan {
 
     /// Adds a failure that isolates nodes and then crashes them. If `event` is given, the target is the node at which
     /// it occurs; otherwise the targets are `nodes`.
-    fn isolate_and_crash(&mut self, crash: Crash, event: Option<&TriggerCondition>, nodes: Vec<String>) {
+    fn isolate_and_crash(&mut self, crash: Fault, event: Option<&TriggerCondition>, nodes: Vec<String>) {
         let from = self.at;
         self.at = from + ISOLATED_BEFORE_CRASH + self.duration + QUIET_PERIOD;
         if nodes.is_empty() {
@@ -90,18 +89,13 @@ impl FailurePlan {
             Some(event) => Trigger::On { event, after, skip: 0, times: 1, from },
             None => Trigger::At(from + after),
         };
-        let cut_off = PlannedFault::new(
-            when(SimDuration::ZERO),
-            target.clone(),
-            Fault::partition(PartitionShape::Isolate),
-        );
-        let crash = PlannedFault::new(when(ISOLATED_BEFORE_CRASH), target, Fault::Crash(crash));
+        let cut_off = PlannedFault::new(when(SimDuration::ZERO), target.clone(), faults::isolation());
+        let crash = PlannedFault::new(when(ISOLATED_BEFORE_CRASH), target, crash);
         self.lines.extend([cut_off.lasting(ISOLATED_BEFORE_CRASH), crash.lasting(self.duration)]);
     }
 
-    /// Adds a network partition between `groups`.
-    fn add_partition(&mut self, groups: Vec<Vec<String>>) {
-        let partition = Fault::partition(PartitionShape::Groups(groups));
+    /// Adds a network partition.
+    fn add_partition(&mut self, partition: Fault) {
         self.lines
             .push(PlannedFault::new(Trigger::At(self.at), Target::All, partition).lasting(self.duration));
         self.at = self.at + self.duration + QUIET_PERIOD;
@@ -125,8 +119,8 @@ fn members(design: &Design, location: u32, count: u32) -> Vec<String> {
     with_data.chain(coordinator.map(Coordinator::node)).collect()
 }
 
-/// Returns the two sides of a partition: `region` with its client, and everything else.
-fn sides(design: &Design, region: u32) -> Vec<Vec<String>> {
+/// Returns the partition that separates `region` and its client from everything else.
+fn cut_off(design: &Design, region: u32) -> Fault {
     let regions = design.sites.regions();
     let mut inside = members(design, region, regions);
     let with_data = (0..design.nodes).map(|node| format!("n{node}"));
@@ -134,5 +128,5 @@ fn sides(design: &Design, region: u32) -> Vec<Vec<String>> {
     let mut outside: Vec<String> = all.filter(|name| !inside.contains(name)).collect();
     inside.push(format!("c{region}"));
     outside.extend((0..regions).filter(|other| *other != region).map(|other| format!("c{other}")));
-    vec![inside, outside]
+    faults::split(inside, outside)
 }

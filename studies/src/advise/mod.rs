@@ -11,6 +11,7 @@ mod audit;
 mod candidates;
 mod failures;
 mod files;
+pub mod findings;
 pub mod requirements;
 pub mod requirements_file;
 pub mod result;
@@ -32,6 +33,7 @@ use crate::compare::dominance::MARGIN;
 use crate::compare::{Metric, Plan};
 pub use candidates::Architecture;
 use candidates::{Design, architectures, loaded};
+pub use findings::Findings;
 use requirements::{LOST, MetricNames, OUTAGE, Subject, check, is_met};
 pub use requirements_file::{BasicRequirements, Requirements};
 pub use result::Advice;
@@ -106,11 +108,11 @@ impl Study {
         stored.cloned().unwrap_or_else(|| self.needs.clone().into())
     }
 
-    /// Runs the study and returns the study restricted to the candidates that ran, the advice, and the runs.
+    /// Runs the study. The findings have only the candidates that ran.
     ///
     /// Each architecture runs at its smallest size, and also at its largest if more nodes might fix a missed
     /// requirement. The best candidate is then audited. If it fails the audit, the next best is audited.
-    pub fn run(self, campaign: &mut Campaign) -> (Study, Advice, RunTable) {
+    pub fn run(self, campaign: &mut Campaign) -> Findings {
         let requirements = self.requirements();
         let is_larger =
             |index: &usize| *index > 0 && self.designs[*index].0.name == self.designs[*index - 1].0.name;
@@ -133,7 +135,7 @@ impl Study {
                     runner.verify(choice, &mut worlds);
                     verified.push(choice);
                 }
-                None => return (study, advice, worlds),
+                None => return Findings::new(study, advice, worlds),
             }
         }
     }

@@ -1,7 +1,5 @@
-//! Formats the result of `squall advise` as text and as JSON.
+//! Formats the result of `squall advise` as text.
 
-use scenarios::format::build_id::VERSION;
-use serde_json::{Value, json};
 use sim_core::SimDuration;
 use sim_core::types::number::milliseconds;
 
@@ -129,48 +127,5 @@ impl Advice {
             self.labels[*other],
             format_cost(evidence.cost)
         )
-    }
-
-    /// Returns the JSON document that `advise --json` prints.
-    #[must_use]
-    pub fn document(&self, study: &Study) -> Value {
-        let candidate = |index: usize| {
-            let (item, (architecture, nodes)) = (&self.evidence[index], &study.designs[index]);
-            json!({
-                "label": self.labels[index],
-                "architecture": architecture.name,
-                "about": architecture.about,
-                "products": architecture.products,
-                "nodes": nodes,
-                "read_ms_p99": item.latency_ms[0],
-                "write_ms_p99": item.latency_ms[1],
-                "outage_ms_longest": item.outage_ms,
-                "lost_writes": item.lost,
-                "recovery_point_ms": item.stretch_ms,
-                "consistency": consistency_name(item.consistency),
-                "cost_per_hour": item.cost,
-                "fits": item.misses.is_empty(),
-                "reasons": self.reasons_against(study, index),
-            })
-        };
-        let change = |item: &Change| {
-            json!({
-                "field": item.subject.field(),
-                "value": item.value,
-                "relaxes": item.relaxes,
-                "recommended": item.choice.map(|index| self.labels[index].clone()),
-            })
-        };
-        json!({
-            "schema": 1,
-            "version": VERSION,
-            "requirements": study.requirements(),
-            "assumptions": study.assumptions(),
-            "worlds": self.comparison.seeds.len(),
-            "recommended": self.choice.map(|index| self.labels[index].clone()),
-            "candidates": (0..self.labels.len()).map(candidate).collect::<Vec<_>>(),
-            "changes": self.changes.iter().map(change).collect::<Vec<_>>(),
-            "stopped": self.stopped,
-        })
     }
 }

@@ -1,8 +1,10 @@
 //! The single failures that a system should survive.
 //!
 //! `outages` lists those that can last, such as the loss of a zone, and `troubles` the others, each at several
-//! severities. Both read the system's `parts`. `timing` says how long a failure takes, and `surge` raises a load.
+//! severities. Both read the system's `parts`, and inject the `faults` that `advise` shares.
+//! `timing` says how long a failure takes, and `surge` raises a load.
 
+pub(crate) mod faults;
 mod outages;
 mod parts;
 mod surge;
@@ -12,8 +14,9 @@ mod troubles;
 use std::collections::BTreeMap;
 
 use scenarios::format::schema::Scenario;
-use sim_core::SimDuration;
+use sim_core::faults::Fault;
 use sim_core::records::Record;
+use sim_core::{SimDuration, Target};
 
 /// The factor by which a slow dependency's work takes longer.
 pub(crate) const SLOWDOWN: f64 = 2.0;
@@ -68,8 +71,8 @@ pub(crate) enum Duty {
 #[derive(Clone, Debug)]
 enum Event {
     Fault {
-        target: String,
-        fault: String,
+        target: Target,
+        fault: Fault,
         length: Length,
     },
     /// The factor of the load.
@@ -148,8 +151,8 @@ impl Failure {
 }
 
 impl Event {
-    fn lasting(target: &str, fault: &str) -> Event {
-        Event::Fault { target: target.into(), fault: fault.into(), length: Length::WholeDay }
+    fn lasting(target: Target, fault: Fault) -> Event {
+        Event::Fault { target, fault, length: Length::WholeDay }
     }
 }
 
@@ -205,6 +208,7 @@ impl BadDay {
                     Length::WholeDay => format!(", duration: \"{duration}\""),
                 };
                 let id = free_id(scenario).map_or(String::new(), |id| format!(", id: {id}"));
+                let (target, fault) = (faults::one_line(target), faults::fault_text(fault));
                 vec![format!("faults+=(when: At(\"{at}\"), target: {target}, fault: {fault}{duration}{id})")]
             }
         };

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::parts::{Node, Part};
-use super::{BadDay, Duty, Event, Failure, Reach, SLOWDOWN};
+use sim_core::Target;
 
-const CRASH: &str = "Crash(LoseUnsynced)";
+use super::parts::{Node, Part};
+use super::{BadDay, Duty, Event, Failure, Reach, SLOWDOWN, faults};
 
 pub(super) fn of(system: &[Part]) -> Vec<BadDay> {
     let parts = || system.iter().filter(|part| part.has_machines());
@@ -19,7 +19,7 @@ fn crashes(part: &Part) -> Vec<BadDay> {
     let crash = |failure: Failure, name: String, reach: Reach| BadDay {
         reaction: part.detection(),
         lost: [(part.group().to_string(), 1)].into(),
-        ..BadDay::of(failure, part.group(), name, Event::lasting(&part.target(reach), CRASH))
+        ..BadDay::of(failure, part.group(), name, Event::lasting(part.target(reach), faults::crash()))
     };
     let failover =
         |of: Reach| crash(Failure::Failover, format!("failover of {}", part.subject(of)), Reach::Main);
@@ -37,7 +37,7 @@ fn crashes(part: &Part) -> Vec<BadDay> {
 }
 
 fn slow(part: &Part, reach: Reach) -> BadDay {
-    let event = Event::lasting(&part.target(reach), &format!("Slow(factor: {SLOWDOWN})"));
+    let event = Event::lasting(part.target(reach), faults::slowdown(SLOWDOWN));
     let name = format!("{} half as fast", part.subject(reach));
     BadDay { level: SLOWDOWN, ..BadDay::of(Failure::Slow(reach), part.group(), name, event) }
 }
@@ -53,8 +53,9 @@ fn zones(system: &[Part]) -> Vec<BadDay> {
             .filter(|part| !part.is_replicated())
             .flat_map(|part| &part.spares)
             .filter(|node| node.zone == *zone);
-        let names: Vec<&String> = members.iter().copied().chain(spares).map(|node| &node.name).collect();
-        let event = Event::lasting(&format!("Nodes({names:?})"), CRASH);
+        let names: Vec<String> =
+            members.iter().copied().chain(spares).map(|node| node.name.clone()).collect();
+        let event = Event::lasting(Target::Nodes(names), faults::crash());
         let mut day = BadDay::of(Failure::Zone, zone, format!("zone {zone} down"), event);
         day.is_optional = by_zone.len() == 1;
         day.reaction = system.iter().map(Part::detection).max().unwrap_or_default();

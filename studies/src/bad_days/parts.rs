@@ -4,7 +4,7 @@ use models::interface::planning::Component;
 use scenarios::format::schema::Scenario;
 use sim_core::records::Record;
 use sim_core::records::terminology::Roles;
-use sim_core::{RoleClass, SimDuration};
+use sim_core::{RoleClass, SimDuration, Target};
 
 use super::Reach;
 
@@ -73,17 +73,17 @@ impl Part {
     }
 
     /// Returns the target of a fault.
-    pub(super) fn target(&self, reach: Reach) -> String {
+    pub(super) fn target(&self, reach: Reach) -> Target {
         let scoped = |role: &String| match &self.component {
             Some(component) => format!("{}/{role}", component.group),
             None => role.clone(),
         };
         match (reach, &self.leader) {
-            (Reach::All, _) if self.component.is_some() => format!("Group({:?})", self.group()),
-            (Reach::All, _) => "All".into(),
-            (Reach::Main, Some(role)) => format!("Role({:?})", scoped(role)),
-            (Reach::Follower, Some(role)) => format!("NotRole({:?})", scoped(role)),
-            (_, None) => format!("Nodes([{:?}])", self.nodes[0].name),
+            (Reach::All, _) if self.component.is_some() => Target::Group(self.group().into()),
+            (Reach::All, _) => Target::All,
+            (Reach::Main, Some(role)) => Target::Role(scoped(role)),
+            (Reach::Follower, Some(role)) => Target::NotRole(scoped(role)),
+            (_, None) => Target::Nodes(vec![self.nodes[0].name.clone()]),
         }
     }
 

@@ -1,13 +1,14 @@
 //! The failures that pass, each at several severities: hangs, slow nodes, errors, surges, rollouts and lost packets.
 
 use scenarios::format::schema::Scenario;
-use sim_core::SimDuration;
+use sim_core::faults::Fault;
 use sim_core::types::number::duration;
+use sim_core::{SimDuration, Target};
 
 use super::Duty::{Gated, Searched};
 use super::Severity::{Common, Extreme, Severe};
 use super::parts::{Node, Part};
-use super::{BadDay, Duty, Event, Failure, Length, Reach, Severity, surge};
+use super::{BadDay, Duty, Event, Failure, Length, Reach, Severity, faults, surge};
 
 /// The longest that the timeouts of other parts make a node hang.
 const SPREAD_MAX: SimDuration = SimDuration::secs(10);
@@ -62,7 +63,7 @@ pub(super) fn of(scenario: &Scenario, system: &[Part]) -> Vec<BadDay> {
         }));
     }
     days.extend(levels(LOSS, &|percent| {
-        let event = Event::lasting("All", &format!("Loss(\"{percent}%\")"));
+        let event = Event::lasting(Target::All, faults::packet_loss(percent));
         BadDay {
             setting: scenario.model.get().capabilities().planning.and_then(|model| model.retransmission()),
             ..BadDay::of(Failure::Loss, "", format!("{percent}% packet loss"), event)
@@ -76,28 +77,28 @@ fn levels(ladder: Ladder, day: &dyn Fn(f64) -> BadDay) -> Vec<BadDay> {
 }
 
 /// Returns a day on which some nodes of a part have a fault throughout.
-fn faulty(part: &Part, failure: fn(Reach) -> Failure, reach: Reach, words: &str, fault: &str) -> BadDay {
+fn faulty(part: &Part, failure: fn(Reach) -> Failure, reach: Reach, words: &str, fault: Fault) -> BadDay {
     let name = format!("{} {words}", part.subject(reach));
-    BadDay::of(failure(reach), part.group(), name, Event::lasting(&part.target(reach), fault))
+    BadDay::of(failure(reach), part.group(), name, Event::lasting(part.target(reach), fault))
 }
 
 fn slow(part: &Part, reach: Reach, factor: f64) -> BadDay {
-    faulty(part, Failure::Slow, reach, &format!("{factor} times as slow"), &format!("Slow(factor: {factor})"))
+    faulty(part, Failure::Slow, reach, &format!("{factor} times as slow"), faults::slowdown(factor))
 }
 
 fn late(part: &Part, reach: Reach, round_trip: SimDuration) -> BadDay {
     let words = format!("replies {} late", duration(round_trip.0 as f64));
-    faulty(part, Failure::Delay, reach, &words, &format!("Delay(\"{}\")", round_trip.times(0.5)))
+    faulty(part, Failure::Delay, reach, &words, faults::delay(round_trip.times(0.5)))
 }
 
 fn of_node(part: &Part, reach: Reach, spread: SimDuration) -> Vec<BadDay> {
     let silent = |day: BadDay| BadDay { reaction: part.detection().max(spread), ..day };
     let mut days = vec![
-        silent(faulty(part, Failure::Hang, reach, "hangs", "Pause")),
-        silent(faulty(part, Failure::Partition, reach, "cut off", "Partition(shape: Isolate)")),
+        silent(faulty(part, Failure::Hang, reach, "hangs", Fault::Pause)),
+        silent(faulty(part, Failure::Partition, reach, "cut off", faults::isolation())),
     ];
     if reach == Reach::Main {
-        days.push(faulty(part, Failure::Errors, reach, "fails fast", "Errors(\"100%\")"));
+        days.push(faulty(part, Failure::Errors, reach, "fails fast", faults::errors(100.0)));
         // The days of a whole group cover its only node.
         let is_optional = part.nodes.len() == 1 && part.is_dependency();
         days.extend(levels(SLOW_NODE, &|factor| BadDay { is_optional, ..slow(part, reach, factor) }));
@@ -113,7 +114,7 @@ fn of_group(part: &Part) -> Vec<BadDay> {
         let length = SimDuration::from_secs_f64(seconds);
         let event = Event::Fault {
             target: part.target(Reach::All),
-            fault: "Pause".into(),
+            fault: Fault::Pause,
             length: Length::Fixed(length),
         };
         let name = format!("{} stalls for {seconds} s", part.subject(Reach::All));
@@ -132,7 +133,7 @@ fn of_group(part: &Part) -> Vec<BadDay> {
     }
     days.extend(levels(ERRORS, &|percent| {
         let words = format!("fails {percent}% of its calls");
-        faulty(part, Failure::Errors, Reach::All, &words, &format!("Errors(\"{percent}%\")"))
+        faulty(part, Failure::Errors, Reach::All, &words, faults::errors(percent))
     }));
     if component.fixed_wait > SimDuration::ZERO {
         days.extend(levels(LATE_GROUP, &|times| late(part, Reach::All, component.fixed_wait.times(times))));
@@ -147,10 +148,10 @@ fn splits(part: &Part) -> Vec<BadDay> {
     }
     let split = |(index, node): (usize, &Node)| {
         let names = part.nodes.iter().chain(&part.spares).map(|other| &other.name);
-        let others: Vec<&String> = names.filter(|name| **name != node.name).collect();
-        let fault = format!("Partition(shape: Groups([[{:?}], {others:?}]))", node.name);
+        let others: Vec<String> = names.filter(|name| **name != node.name).cloned().collect();
+        let fault = faults::split(vec![node.name.clone()], others);
         let name = format!("{} cut off from its peers", node.name);
-        let event = Event::lasting(&part.target(Reach::All), &fault);
+        let event = Event::lasting(part.target(Reach::All), fault);
         let day = BadDay::of(Failure::Split, part.group(), name, event);
         BadDay { node: Some(index), severity: Severe, duty: Searched, ..day }
     };
@@ -161,7 +162,7 @@ fn restarts(part: &Part) -> Vec<BadDay> {
     let Some(component) = &part.component else { return Vec::new() };
     let group = &component.group;
     let restart =
-        Event::Fault { target: part.target(Reach::All), fault: "Restart".into(), length: Length::Moment };
+        Event::Fault { target: part.target(Reach::All), fault: Fault::Restart, length: Length::Moment };
     let cache = BadDay {
         is_optional: !component.has_cache,
         ..BadDay::of(Failure::Cache, group, format!("{group} restarts with an empty cache"), restart)

@@ -22,11 +22,11 @@ const BUSY: f64 = 0.3;
 impl Case<'_> {
     /// Returns the busiest resource, without a trial.
     pub(super) fn busiest(&self) -> Option<Demand> {
-        self.declared(&self.study.marks)?.into_iter().next()
+        self.declared(&self.testbed.marks)?.into_iter().next()
     }
 
     fn declared(&self, marks: &MarkCounts) -> Option<Vec<Demand>> {
-        demand::declared(&self.loaded, &self.study.load.methods(&self.loaded.scenario), self.day, marks)
+        demand::declared(&self.loaded, &self.testbed.load.methods(&self.loaded.scenario), self.day, marks)
     }
 
     /// Returns the demands and the caveats of a trial.
@@ -34,7 +34,7 @@ impl Case<'_> {
         let rate = search::rate(step);
         let (marks, caveats) = self.stored(("marks", rate), seed, || self.marks_and_caveats(rate, seed))?;
         let timeline = self.timeline(rate);
-        let trial = self.study.load.trial(&self.loaded, &timeline);
+        let trial = self.testbed.load.trial(&self.loaded, &timeline);
         let counted = || demand::counted(&trial, seed, Time::ZERO + timeline.start);
         Ok((self.declared(&marks).unwrap_or_else(counted), caveats))
     }
@@ -42,10 +42,10 @@ impl Case<'_> {
     /// Runs a trial. Its marks are those after the warm-up of any cache.
     fn marks_and_caveats(&self, rate: f64, seed: u64) -> Result<(MarkCounts, Vec<Caveat>), End> {
         let Outcome { mut record, caveats, .. } = self.outcome(rate, seed)?;
-        let trial = |timeline: &Timeline| self.study.load.trial(&self.loaded, timeline);
-        if self.study.inertia.has_cache {
+        let trial = |timeline: &Timeline| self.testbed.load.trial(&self.loaded, timeline);
+        if self.testbed.inertia.has_cache {
             let warm_up = trial(&Timeline { judged: SimDuration::ZERO, ..self.timeline(rate) });
-            for (mark, early) in self.study.plan.outcome(warm_up, SimDuration::ZERO, seed)?.record.marks {
+            for (mark, early) in self.testbed.runner.outcome(warm_up, SimDuration::ZERO, seed)?.record.marks {
                 record.marks.entry(mark).and_modify(|count| *count = count.saturating_sub(early));
             }
         }

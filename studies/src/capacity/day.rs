@@ -5,7 +5,7 @@ use models::interface::planning::Unknown;
 use super::estimate::{Estimate, step_of};
 use super::search::{self, Trial};
 use super::timeline::Length;
-use super::trial::{Case, Study};
+use super::trial::{Case, Testbed};
 use super::{DayCapacity, Demand, End};
 use crate::bad_days::BadDay;
 
@@ -14,7 +14,7 @@ const LONG_RUNS: u64 = 3;
 /// A long run has to fail this many steps above the interval of the healthy capacity.
 const STEPS_ABOVE: i32 = 4;
 
-impl Study<'_> {
+impl Testbed<'_> {
     /// Returns the row of a failure, and one with its remedy if no load meets the objective.
     pub(super) fn rows(&self, day: &BadDay, healthy: &DayCapacity) -> Result<Vec<DayCapacity>, End> {
         let case = Case::of(self, Some(day), Length::Short, Vec::new())?;
@@ -57,15 +57,16 @@ impl Case<'_> {
     /// Finds the row of a failure. It needs no search if a long run holds at the healthy capacity.
     fn beside(&self, healthy: &DayCapacity, guess: f64) -> Result<DayCapacity, End> {
         let has_room = |rate: &f64| self.busiest().is_none_or(|demand| demand.rate > *rate);
-        let is_known =
-            self.study.healthy.scenario.model.unknowns().is_empty() && healthy.confirmed >= healthy.capacity;
+        let is_known = self.testbed.healthy.scenario.model.unknowns().is_empty()
+            && healthy.confirmed >= healthy.capacity;
         let Some((rate, high)) = healthy.confirmed.filter(has_room).zip(healthy.high).filter(|_| is_known)
         else {
             return self.row(guess, Some(healthy));
         };
         let step = search::step(rate);
         if self.trial(step, healthy.seed)? != Trial::Passes
-            || self.of_length(Length::Long)?.trial(step, self.study.plan.seeds.end)? != Trial::Passes
+            || self.of_length(Length::Long)?.trial(step, self.testbed.runner.study.seeds.end)?
+                != Trial::Passes
         {
             return self.row(guess, Some(healthy));
         }
@@ -111,8 +112,8 @@ impl Case<'_> {
             None => (Vec::from_iter(self.busiest()), Vec::new()),
         };
         let capacity = long.sustained(estimate.reach);
-        let ranged = if self.study.has_autoscaler() { &long } else { deciding };
-        let [tight, loose] = ends(&self.study.healthy.scenario.model.unknowns())
+        let ranged = if self.testbed.has_autoscaler() { &long } else { deciding };
+        let [tight, loose] = ends(&self.testbed.healthy.scenario.model.unknowns())
             .map(|end| end.map(|end| ranged.with(&end)?.with_one_seed(capacity, seed)).transpose());
         let (least, tightest) = tight?.unzip();
         let known =
@@ -151,21 +152,21 @@ impl Case<'_> {
         by_hand: Option<&Demand>,
         is_healthy: bool,
     ) -> Result<Option<i32>, End> {
-        let has_autoscaler = self.study.has_autoscaler();
+        let has_autoscaler = self.testbed.has_autoscaler();
         if matches!(estimate.reach, Some((_, Trial::Undecided))) && !has_autoscaler {
             return Ok(None);
         }
         self.confirm(estimate, if is_healthy { LONG_RUNS } else { 1 })?;
         if estimate.is_refuted() || estimate.reach.is_none() && estimate.median.reach.is_some() {
-            return Ok(Some(step_of(estimate.reach).unwrap_or(self.study.light)));
+            return Ok(Some(step_of(estimate.reach).unwrap_or(self.testbed.light)));
         }
         // A full cache, a gentle start or fewer instances can also raise the capacity.
         let is_far_below = |step: i32| by_hand.is_some_and(|demand| search::rate(step) < demand.rate / 2.0);
         let above = match estimate.high {
-            Some((step, Trial::Fails)) if self.study.inertia.has_cache || is_far_below(step) => {
+            Some((step, Trial::Fails)) if self.testbed.inertia.has_cache || is_far_below(step) => {
                 step + STEPS_ABOVE
             }
-            None if has_autoscaler => self.study.light,
+            None if has_autoscaler => self.testbed.light,
             _ => return Ok(None),
         };
         let is_higher =

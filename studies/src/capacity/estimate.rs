@@ -44,9 +44,9 @@ pub(super) fn step_of(reach: Option<Reach>) -> Option<i32> {
 impl Case<'_> {
     /// Searches with as many seeds as it takes. The first one tells the others where to begin.
     pub(super) fn estimate(&self, guess: i32) -> Result<Estimate, End> {
-        let seeds: Vec<u64> = self.study.plan.seeds.clone().collect();
+        let seeds: Vec<u64> = self.testbed.runner.study.seeds.clone().collect();
         let first = self.search([guess, self.top()], seeds[0])?;
-        let guess = step_of(first.reach).unwrap_or(self.study.light);
+        let guess = step_of(first.reach).unwrap_or(self.testbed.light);
         let top = if first.limit.is_some() { guess } else { self.top() };
         let searches = |seeds: &[u64]| -> Result<Vec<Found>, End> {
             seeds.into_par_iter().map(|seed| self.search([guess, top], *seed)).collect()
@@ -82,7 +82,7 @@ impl Case<'_> {
     }
 
     pub(super) fn search(&self, [guess, top]: [i32; 2], seed: u64) -> Result<Found, End> {
-        let light = self.study.light;
+        let light = self.testbed.light;
         let mut limit = None;
         let mut misses = Vec::new();
         let reach = search::highest::<End>([light, guess, top], &mut |step| match self.miss(step, seed) {
@@ -109,7 +109,7 @@ impl Case<'_> {
             estimate.reach = estimate.least.max(estimate.low);
             runs = 1;
         }
-        for seed in (0..runs).map(|index| self.study.plan.seeds.end.wrapping_add(index)) {
+        for seed in (0..runs).map(|index| self.testbed.runner.study.seeds.end.wrapping_add(index)) {
             let Some(step) = step_of(estimate.reach).filter(|_| !estimate.is_refuted()) else { break };
             let step = step.min(self.top());
             let found = self.search([step, step], seed)?;

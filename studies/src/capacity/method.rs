@@ -2,16 +2,17 @@
 
 use sim_core::SimDuration;
 use sim_core::types::number::{counted, duration};
-use studies::capacity::{Capacity, DayCapacity, TOKENS_LEFT};
 
-use super::capacity_table::{busiest, rate, resource};
+use super::bursts::TOKENS_LEFT;
+use super::wording::{busiest, rate, resource};
+use super::{Capacity, DayCapacity};
 
 fn time(length: SimDuration) -> String {
     duration(length.0 as f64)
 }
 
 /// Returns the question, and the ways in which the trials differ from the scenario.
-pub(super) fn method(found: &Capacity) -> Vec<String> {
+pub fn method(found: &Capacity) -> Vec<String> {
     let (scenario, seeds) = (&found.scenario, counted(found.seeds, "seed"));
     let is_unconfirmed =
         |day: &DayCapacity| busiest(day).is_some() && (day.bottleneck.is_none() || day.doubt().is_some());
@@ -70,7 +71,7 @@ pub(super) fn method(found: &Capacity) -> Vec<String> {
 }
 
 /// Returns the reasons why the trials may have missed the capacity.
-pub(super) fn doubts(found: &Capacity) -> impl Iterator<Item = String> {
+pub fn doubts(found: &Capacity) -> impl Iterator<Item = String> {
     let cut = found.days.iter().find_map(|day| Some((&day.name, day.limit.as_ref()?)));
     let beyond = found.days.iter().find_map(|day| {
         Some((&day.name, day.by_hand.as_ref().filter(|demand| day.low > 1.05 * demand.rate)?))

@@ -6,7 +6,7 @@ use scenarios::runner::caveats::Caveat;
 use serde::{Deserialize, Serialize};
 use sim_core::SimDuration;
 
-use super::{CapacityPlan, Demand};
+use super::{Demand, Study};
 
 /// The highest loads that meet an objective, in operations per second.
 #[derive(Clone, Debug)]
@@ -109,9 +109,9 @@ pub struct DayCapacity {
 }
 
 impl Capacity {
-    pub(super) fn of(plan: &CapacityPlan<'_>) -> Capacity {
+    pub(super) fn of(study: &Study) -> Capacity {
         Capacity {
-            scenario: plan.loaded.name.clone(),
+            scenario: study.loaded.name.clone(),
             objective: Vec::new(),
             light_misses: Vec::new(),
             exemptions: Vec::new(),
@@ -121,20 +121,26 @@ impl Capacity {
             has_autoscaler: false,
             has_bursts: false,
             may_hide_bursts: false,
-            faults: plan.loaded.scenario.faults.len(),
+            faults: study.loaded.scenario.faults.len(),
             trial: SimDuration::ZERO,
             long_run: SimDuration::ZERO,
             warm_up: SimDuration::ZERO,
             horizon: SimDuration::ZERO,
             few_operations: None,
-            seeds: plan.seeds.end - plan.seeds.start,
-            unknowns: plan.loaded.scenario.model.unknowns(),
+            seeds: study.seeds.end - study.seeds.start,
+            unknowns: study.loaded.scenario.model.unknowns(),
             days: Vec::new(),
             stall: None,
             curve: Vec::new(),
             stopped: false,
             untried: Vec::new(),
         }
+    }
+
+    /// Returns whether the study ran to its end, and some load meets the objective without a failure.
+    #[must_use]
+    pub fn is_as_expected(&self) -> bool {
+        !self.stopped && self.days.first().is_some_and(|healthy| healthy.capacity.is_some())
     }
 }
 

@@ -23,7 +23,7 @@ impl Case<'_> {
         let high = search::step(SHARE * capacity).min(self.top());
         let length = SimDuration::from_secs_f64(STALL_SECONDS.min(OPERATIONS_MAX / RECOVERY / capacity));
         let stall = Stall {
-            of: busiest.filter(|name| self.study.components.iter().any(|part| part.group == *name)),
+            of: busiest.filter(|name| self.testbed.components.iter().any(|part| part.group == *name)),
             seconds: length.as_secs_f64(),
             recovery_seconds: RECOVERY * length.as_secs_f64(),
             tried: search::rate(high),
@@ -40,7 +40,7 @@ impl Case<'_> {
         if self.recovers(stall, high)? {
             return Ok(None);
         }
-        let light = self.study.light.min(high);
+        let light = self.testbed.light.min(high);
         let mut low = light;
         while high - low > PRECISION {
             let middle = low.midpoint(high);
@@ -54,22 +54,23 @@ impl Case<'_> {
     }
 
     fn recovers(&self, stall: &Stall, step: i32) -> Result<bool, End> {
-        let study = self.study;
+        let testbed = self.testbed;
         let mut timeline = self.timeline(search::rate(step));
         let at = timeline.start + timeline.warm_up;
         timeline.warm_up =
             timeline.warm_up + SimDuration::from_secs_f64(stall.seconds + stall.recovery_seconds);
-        timeline.judged = SimDuration::from_secs_f64(study.load.seconds(timeline.rate) / 2.0);
-        let mut loaded = study.load.trial(&self.loaded, &timeline);
+        timeline.judged = SimDuration::from_secs_f64(testbed.load.seconds(timeline.rate) / 2.0);
+        let mut loaded = testbed.load.trial(&self.loaded, &timeline);
         let pause = PlannedFault::new(
             Trigger::At(at),
             stall.of.clone().map_or(Target::All, Target::Group),
             Fault::Pause,
         );
         loaded.scenario.faults.push(pause.lasting(SimDuration::from_secs_f64(stall.seconds)));
-        let (question, seed) = (format!("stall {:?} {}", stall.of, stall.seconds), study.plan.seeds.start);
+        let (question, seed) =
+            (format!("stall {:?} {}", stall.of, stall.seconds), testbed.runner.study.seeds.start);
         self.stored((&question, timeline.rate), seed, || {
-            Ok(!study.objective.is_collapse(&study.plan.outcome(loaded, timeline.warm_up, seed)?))
+            Ok(!testbed.objective.is_collapse(&testbed.runner.outcome(loaded, timeline.warm_up, seed)?))
         })
     }
 }

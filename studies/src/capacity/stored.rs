@@ -4,8 +4,8 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sim_core::env::fingerprint::content_hash;
 
-use super::End;
 use super::trial::Case;
+use super::{End, Runner};
 
 #[derive(Serialize, Deserialize)]
 struct Entry<T> {
@@ -21,16 +21,16 @@ impl Case<'_> {
         seed: u64,
         run: impl FnOnce() -> Result<T, End>,
     ) -> Result<T, End> {
-        let plan = self.study.plan;
-        let Some(log) = plan.log else { return run() };
+        let Runner { study, control } = self.testbed.runner;
+        let Some(log) = control.log else { return run() };
         // The scenario, the bounds and the first seed determine the objective.
         let objective = (
-            &plan.loaded.hash,
-            Vec::from_iter(plan.bounds.iter().map(|bound| &bound.text)),
-            plan.seeds.start,
+            &study.loaded.hash,
+            Vec::from_iter(study.bounds.iter().map(|bound| &bound.text)),
+            study.seeds.start,
         );
         let timeline = self.timeline(rate);
-        let trial = self.study.load.trial(&self.loaded, &timeline).scenario.hash();
+        let trial = self.testbed.load.trial(&self.loaded, &timeline).scenario.hash();
         let key = format!(
             "{:016x}",
             content_hash(&(objective, question, trial, timeline.warm_up.0, rate.to_bits()))

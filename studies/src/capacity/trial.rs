@@ -19,14 +19,15 @@ use super::load::SteadyLoad;
 use super::objective::Objective;
 use super::search::{self, Trial};
 use super::timeline::{Inertia, Length, Timeline};
-use super::{CapacityPlan, End, FAILURE_AT, backlog, ended_early};
+use super::{End, FAILURE_AT, Runner, backlog, ended_early};
 use crate::bad_days::BadDay;
 
 /// The number of times that a trial is tested for being hopeless.
 const LOOKS: f64 = 10.0;
 
-pub(super) struct Study<'a> {
-    pub(super) plan: &'a CapacityPlan<'a>,
+/// The system, the load and the objective that all trials share.
+pub(super) struct Testbed<'a> {
+    pub(super) runner: &'a Runner<'a>,
     /// The scenario without its faults, its checks and its bursts.
     pub(super) healthy: ValidScenario,
     pub(super) components: Vec<Component>,
@@ -41,7 +42,7 @@ pub(super) struct Study<'a> {
 
 /// One state of the system, for trials of one length.
 pub(super) struct Case<'a> {
-    pub(super) study: &'a Study<'a>,
+    pub(super) testbed: &'a Testbed<'a>,
     pub(super) day: Option<&'a BadDay>,
     pub(super) length: Length,
     overrides: Vec<String>,
@@ -63,44 +64,44 @@ pub(super) fn scaled_out(components: &[Component]) -> Vec<String> {
 
 impl<'a> Case<'a> {
     pub(super) fn of(
-        study: &'a Study<'a>,
+        testbed: &'a Testbed<'a>,
         day: Option<&'a BadDay>,
         length: Length,
         overrides: Vec<String>,
     ) -> Result<Case<'a>, ScenarioError> {
-        let mut lines = vec![study.load.long_duration()];
-        lines.extend(scaled_out(&study.components).into_iter().filter(|_| length == Length::Short));
+        let mut lines = vec![testbed.load.long_duration()];
+        lines.extend(scaled_out(&testbed.components).into_iter().filter(|_| length == Length::Short));
         lines.extend(
-            day.iter().flat_map(|day| day.overrides(&study.healthy.scenario, FAILURE_AT, FAILURE_AT)),
+            day.iter().flat_map(|day| day.overrides(&testbed.healthy.scenario, FAILURE_AT, FAILURE_AT)),
         );
-        let mut loaded = study.healthy.with(&[&lines[..], &overrides].concat())?;
-        loaded.scenario.checks.clone_from(&study.objective.checks);
+        let mut loaded = testbed.healthy.with(&[&lines[..], &overrides].concat())?;
+        loaded.scenario.checks.clone_from(&testbed.objective.checks);
         // The failure lasts as long as the load.
         loaded.scenario.faults.iter_mut().for_each(|fault| fault.lasts = None);
-        Ok(Case { study, day, length, overrides, loaded })
+        Ok(Case { testbed, day, length, overrides, loaded })
     }
 
     pub(super) fn with(&self, more: &[String]) -> Result<Case<'a>, ScenarioError> {
-        Case::of(self.study, self.day, self.length, [&self.overrides, more].concat())
+        Case::of(self.testbed, self.day, self.length, [&self.overrides, more].concat())
     }
 
     pub(super) fn of_length(&self, length: Length) -> Result<Case<'a>, ScenarioError> {
-        Case::of(self.study, self.day, length, self.overrides.clone())
+        Case::of(self.testbed, self.day, length, self.overrides.clone())
     }
 
     /// Returns the highest step that can be tried.
     pub(super) fn top(&self) -> i32 {
-        search::step(self.study.inertia.rate_max(&self.study.load, self.length))
+        search::step(self.testbed.inertia.rate_max(&self.testbed.load, self.length))
     }
 
     pub(super) fn timeline(&self, rate: f64) -> Timeline {
-        self.study.inertia.timeline(&self.study.load, rate, self.length, self.day.is_some())
+        self.testbed.inertia.timeline(&self.testbed.load, rate, self.length, self.day.is_some())
     }
 
     /// Runs a trial to its end.
     pub(super) fn outcome(&self, rate: f64, seed: u64) -> Result<Outcome, End> {
         let timeline = self.timeline(rate);
-        self.study.plan.outcome(self.study.load.trial(&self.loaded, &timeline), timeline.warm_up, seed)
+        self.testbed.runner.outcome(self.testbed.load.trial(&self.loaded, &timeline), timeline.warm_up, seed)
     }
 
     pub(super) fn miss(&self, step: i32, seed: u64) -> Result<Option<Miss>, End> {
@@ -108,7 +109,7 @@ impl<'a> Case<'a> {
     }
 
     fn run_for_miss(&self, step: i32, seed: u64) -> Result<Option<Miss>, End> {
-        let Study { plan, load, objective, .. } = self.study;
+        let Testbed { runner, load, objective, .. } = self.testbed;
         let timeline = self.timeline(search::rate(step));
         let (from, length) = (Time::ZERO + timeline.start + timeline.warm_up, timeline.judged);
         let allowances = Arc::clone(&objective.allowances);
@@ -123,7 +124,7 @@ impl<'a> Case<'a> {
         let interval = length.times(1.0 / LOOKS);
         let early_end = EarlyEnd { next: from + interval, interval, is_decided: Arc::new(is_decided) };
         let loaded = load.trial(&self.loaded, &timeline);
-        let record = plan.record(&loaded, seed, Some(&early_end))?;
+        let record = runner.record(&loaded, seed, Some(&early_end))?;
         if let Some(words) = spent(&record, record.ended) {
             return Ok(Some(Miss { words, is_backlog: false }));
         }
@@ -141,7 +142,7 @@ impl<'a> Case<'a> {
     }
 }
 
-impl CapacityPlan<'_> {
+impl Runner<'_> {
     /// Runs a scenario, and judges the operations after the load's first `warm_up`.
     pub(super) fn outcome(
         &self,
@@ -154,10 +155,10 @@ impl CapacityPlan<'_> {
     }
 
     fn record(&self, loaded: &ValidScenario, seed: u64, early_end: Option<&EarlyEnd>) -> Result<Record, End> {
-        let go_on = || if self.stop.load(Ordering::Relaxed) { Err(End::Stopped) } else { Ok(()) };
+        let go_on = || if self.control.stop.load(Ordering::Relaxed) { Err(End::Stopped) } else { Ok(()) };
         go_on()?;
         let pulse = Arc::new(ProgressHandle::default());
-        self.progress.run_began(loaded, &pulse);
+        self.control.progress.run_began(loaded, &pulse);
         let record = driver::run_until_decided(&loaded.scenario, seed, Some(&pulse), early_end);
         go_on()?;
         match limits::reached(&loaded.scenario, &record) {

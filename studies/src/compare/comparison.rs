@@ -1,15 +1,11 @@
-//! The result of a comparison and its JSON encoding.
+//! The result of a comparison.
 
 use checks::metric::descriptor::Better;
 use checks::stats::paired::{Difference, LEVEL};
 use checks::stats::summary::Summary;
 use indexmap::IndexMap;
-use scenarios::format::build_id::VERSION;
-use serde_json::{Value, json};
 
 use super::gate_result::GateResult;
-use crate::intervals;
-use crate::options::metric::direction_name;
 
 /// The result of comparing candidates on the same seeds.
 #[derive(Clone, Debug)]
@@ -134,102 +130,6 @@ impl Comparison {
     pub fn is_as_expected(&self) -> bool {
         self.unexpected.iter().all(|count| *count == 0)
     }
-
-    /// Returns the JSON document that `compare --json` prints.
-    #[must_use]
-    pub fn to_json(&self) -> Value {
-        let candidates: Vec<Value> = self
-            .labels
-            .iter()
-            .zip(&self.scenarios)
-            .zip(self.unexpected.iter().zip(&self.unexpected_first).zip(&self.outages))
-            .map(|((label, (scenario, overrides, hash)), ((unexpected, first), outages))| {
-                json!({ "label": label, "scenario": scenario, "overrides": overrides, "hash": hash,
-                        "unexpected": unexpected, "unexpected_first": first,
-                        "outages": outages.len(), "outages_first": outages.first() })
-            })
-            .collect();
-        let metrics: serde_json::Map<String, Value> = self
-            .metrics
-            .iter()
-            .map(|(name, metric)| (name.clone(), self.metric_json(name, metric)))
-            .collect();
-        json!({
-            "schema": 1,
-            "version": VERSION,
-            "command": self.command,
-            "baseline": self.labels[self.baseline],
-            "candidates": candidates,
-            "worlds": self.seeds.len(),
-            "seeds": { "first": self.seeds.first(), "last": self.seeds.last() },
-            "metrics": metrics,
-            "bounds": self.bounds.iter().map(|bound| self.bound_json(bound)).collect::<Vec<_>>(),
-            "gates": self.passages.iter().map(GateResult::to_json).collect::<Vec<_>>(),
-            "conclusions": self.conclusions,
-            "stopped": self.stopped,
-        })
-    }
-
-    fn bound_json(&self, bound: &Bound) -> Value {
-        let of = |wanted: Option<bool>| {
-            let matching = self.labels.iter().zip(&bound.kept).filter(|(_, kept)| **kept == wanted);
-            matching.map(|(label, _)| label.clone()).collect::<Vec<_>>()
-        };
-        json!({ "bound": bound.text, "kept": of(Some(true)), "broken": of(Some(false)), "unclear": of(None),
-                "broken_worlds": bound.broken_worlds })
-    }
-
-    fn metric_json(&self, name: &str, metric: &MetricComparison) -> Value {
-        let pairs: Vec<Value> = (0..self.labels.len())
-            .filter(|c| *c != self.baseline)
-            .map(|c| {
-                let difference = &metric.differences[c];
-                let (wins, losses) = match metric.better {
-                    Better::Less => (difference.smaller, difference.greater),
-                    _ => (difference.greater, difference.smaller),
-                };
-                json!({
-                    "candidate": self.labels[c],
-                    "difference": difference.mean,
-                    "different": metric.is_different(c),
-                    // A confidence interval needs at least two runs.
-                    "ci95": (difference.worlds > 1).then_some(difference.ci95),
-                    "ci95_unpaired": (difference.worlds > 1).then_some(difference.ci95_unpaired),
-                    "won": wins,
-                    "lost": losses,
-                    "p_value": difference.p_value,
-                    "p_adjusted": metric.p_adjusted[c],
-                })
-            })
-            .collect();
-        let by_label: serde_json::Map<String, Value> = self
-            .labels
-            .iter()
-            .zip(&metric.candidates)
-            .map(|(label, summary)| (label.clone(), summary_json(name, summary)))
-            .collect();
-        let label = |index: &usize| self.labels[*index].clone();
-        json!({
-            "better": direction_name(metric.better),
-            "worlds": metric.candidates[self.baseline].runs,
-            "candidates": by_label,
-            "pairs": pairs,
-            "best": metric.best.as_ref().map(label),
-            "not_told_from_best": metric.alike.iter().map(label).collect::<Vec<_>>(),
-        })
-    }
-}
-
-/// Encodes a summary as JSON. `ci95` is null with fewer than two runs. A failure rate also has its `interval`.
-pub(crate) fn summary_json(metric: &str, summary: &Summary) -> Value {
-    let mut all = json!(summary);
-    if let Some(rate) = intervals::proportion(metric, summary) {
-        all["interval"] = json!(rate.interval());
-    }
-    if summary.runs < 2 {
-        all["ci95"] = Value::Null;
-    }
-    all
 }
 
 /// Returns the number of pairwise tests: candidate pairs times metrics.

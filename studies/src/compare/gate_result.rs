@@ -1,7 +1,6 @@
 //! The result of evaluating one regression gate for one candidate.
 
 use checks::stats::paired::Difference;
-use serde_json::{Value, json};
 use sim_core::types::number::{difference_with_interval, rounded_to};
 
 /// The result of evaluating one gate for one candidate.
@@ -55,23 +54,5 @@ impl GateResult {
             rounded_to(*baseline, difference.ci95),
             difference.worlds
         )
-    }
-
-    /// Encodes the result as JSON.
-    #[must_use]
-    pub fn to_json(&self) -> Value {
-        let measured = (self.difference.worlds > 0).then_some(self.difference);
-        json!({
-            "gate": self.gate,
-            "candidate": self.candidate,
-            "passes": self.passes,
-            "sure": self.is_sure,
-            "difference": measured.map(|diff| diff.mean),
-            "relative": measured.filter(|_| self.baseline != 0.0).map(|diff| diff.mean / self.baseline),
-            "ci95": measured.filter(|diff| diff.worlds > 1).map(|diff| diff.ci95),
-            "worlds": self.difference.worlds,
-            "lacks": self.lacks,
-            "gains": self.gains,
-        })
     }
 }

@@ -3,6 +3,7 @@
 use checks::metric;
 use checks::stats::paired::Difference;
 use scenarios::campaigns::Campaign;
+use scenarios::campaigns::caveat_tally::CaveatTally;
 use scenarios::format::error::ScenarioError;
 
 use super::answers::Answers;
@@ -12,6 +13,7 @@ use super::reservations::Reservations;
 use super::{Candidate, Comparison, Gate, Metric, Plan, RunTable, analyze, hidden};
 use crate::bad_days::{BadDay, Severity};
 use crate::harm::{Harm, Loss, Pair};
+use crate::varied::caveats;
 
 /// The families of metrics that can explain a regression: amplified and failed calls, the critical path, and marks.
 const CAUSES: [&str; 5] = [
@@ -125,6 +127,20 @@ impl Judged {
     #[must_use]
     pub fn severity(&self) -> Severity {
         self.day.as_ref().map_or(Severity::AsWritten, |day| day.severity)
+    }
+
+    #[must_use]
+    pub fn caveats(&self) -> CaveatTally {
+        let metrics: Vec<String> = self.found.metrics.keys().cloned().collect();
+        self.reservations.qualify(caveats::of_study(&self.plan.candidates, &metrics, &self.runs))
+    }
+
+    /// Returns the mean share of a candidate's operations that did not succeed.
+    #[must_use]
+    pub fn error_rate(&self, candidate: usize) -> Option<f64> {
+        let rates =
+            self.runs.values(&self.found.seeds, candidate, "error_rate").filter(|rates| !rates.is_empty())?;
+        Some(rates.iter().sum::<f64>() / rates.len() as f64)
     }
 
     /// Returns a sentence for each loss that the total availability hides.

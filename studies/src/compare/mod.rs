@@ -3,11 +3,12 @@
 //! Each source of randomness has its own stream, so every candidate gets the same arrivals, service times, latencies
 //! and faults, and shared noise cancels (common random numbers).
 //!
-//! [`mod@file`] reads comparison files, `grid` builds the candidates and `validate_metrics` validates metric names. A
+//! [`study`] takes a request and returns the findings. [`mod@file`] reads comparison files, `grid` builds the candidates
+//! and `validate_metrics` validates metric names. A
 //! campaign executes the runs. `analyze` analyzes them, `summary` summarizes the results and `gate` checks regression
 //! limits, with `safety_gate` and `service_gate`. `undone` keeps unfinished work from winning, and `hidden` names the
 //! losses that a total hides. `ranges` repeats a comparison across the unknown numbers, which leaves `reservations` about
-//! its `answers`. `review` holds the result of one day, and `all_days` searches the bad ones.
+//! its `answers`. `judged` holds the result of one day, and `all_days` searches the bad ones.
 
 pub mod all_days;
 mod analyze;
@@ -21,13 +22,14 @@ mod gate;
 pub(crate) mod gate_result;
 pub mod grid;
 mod hidden;
+pub mod judged;
 mod outage;
 mod ranges;
 pub mod reservations;
-pub mod review;
 mod safety_gate;
 mod service_gate;
 mod standing;
+pub mod study;
 mod summary;
 pub(crate) mod undone;
 pub(crate) mod validate_metrics;

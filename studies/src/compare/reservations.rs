@@ -6,7 +6,7 @@ use models::interface::planning::Unknown;
 use scenarios::campaigns::caveat_tally::CaveatTally;
 use scenarios::format::warnings::Warning;
 use scenarios::runner::caveats::Caveat;
-use serde_json::{Value, json};
+use serde::Serialize;
 use sim_core::types::number::{percent_trimmed, whole};
 
 use super::RunTable;
@@ -14,6 +14,7 @@ use super::answers::Question;
 use super::comparison::Comparison;
 use super::gate_result::GateResult;
 use super::summary::names;
+use crate::document::UnknownEntry;
 
 /// A value at which a candidate stops being good.
 #[derive(Clone, Debug)]
@@ -67,6 +68,24 @@ pub struct Reservations {
     pub(super) numbers: Vec<Unknown>,
     pub(super) questions: BTreeMap<Question, Reservation>,
     pub(super) samples: Vec<Sample>,
+}
+
+/// An unknown number in a document, with the answers that flip within its range.
+#[derive(Clone, Debug, Serialize)]
+pub struct RangeEntry {
+    #[serde(flatten)]
+    pub number: UnknownEntry,
+    pub flips: Vec<FlipEntry>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub struct FlipEntry {
+    pub question: String,
+    pub candidate: String,
+    /// Both are `None` if the answer flips with all numbers at their tight ends.
+    pub holds_at: Option<f64>,
+    pub fails_at: Option<f64>,
+    pub instead: Vec<String>,
 }
 
 fn value(number: &Unknown, value: f64) -> String {
@@ -257,29 +276,18 @@ impl Reservations {
         }
     }
 
-    /// Returns the value of the key `unknowns` in a comparison's JSON document.
-    #[must_use]
-    pub fn to_json(&self, found: &Comparison) -> Value {
+    pub(super) fn entries(&self, found: &Comparison) -> Vec<RangeEntry> {
+        let flip = |(question, flip): (&Question, &Flip)| FlipEntry {
+            question: question.to_string(),
+            candidate: found.labels[flip.candidate].clone(),
+            holds_at: flip.number.map(|_| flip.holds_at),
+            fails_at: flip.number.map(|_| flip.fails_at),
+            instead: flip.instead.iter().map(|c| found.labels[*c].clone()).collect(),
+        };
         let number = |(index, number): (usize, &Unknown)| {
             let own = self.main_flips().filter(|(_, flip)| flip.number.is_none_or(|own| own == index));
-            let flips = own.map(|(question, flip)| {
-                json!({
-                    "question": question.to_string(),
-                    "candidate": found.labels[flip.candidate],
-                    "holds_at": flip.number.map(|_| flip.holds_at),
-                    "fails_at": flip.number.map(|_| flip.fails_at),
-                    "instead": flip.instead.iter().map(|c| &found.labels[*c]).collect::<Vec<_>>(),
-                })
-            });
-            let mut document = unknown_json(number);
-            document["flips"] = flips.collect();
-            document
+            RangeEntry { number: UnknownEntry::of(number), flips: own.map(flip).collect() }
         };
         self.numbers.iter().enumerate().map(number).collect()
     }
-}
-
-#[must_use]
-pub fn unknown_json(Unknown { name, path, value, tight, loose, measurement, .. }: &Unknown) -> Value {
-    json!({ "name": name, "path": path, "value": value, "tight": tight, "loose": loose, "measurement": measurement })
 }

@@ -8,13 +8,13 @@ use reports::data::estimate::Estimate;
 use scenarios::campaigns::failures::Failures;
 use scenarios::campaigns::{Candidate, RunTable};
 use scenarios::catalog::field_paths::standard;
-use serde_json::{Value, json};
-use studies::varied::{self, Setting};
+use serde::Serialize;
 
 use super::trend;
+use crate::varied::{self, Setting};
 
 /// The place of each candidate on the curves.
-pub struct Layout<'a> {
+pub(crate) struct Layout<'a> {
     candidates: &'a [Candidate],
     pub path: String,
     name: String,
@@ -167,18 +167,50 @@ fn name(setting: &Setting, all: &[Setting]) -> String {
     above.iter().rfind(is_own).map_or_else(|| setting.path.clone(), |step| format!("{step}.{last}"))
 }
 
-/// Returns the value of the key `curves`.
-pub fn to_json(curves: &Curves) -> Value {
-    let of_curve = |curve: &Curve| {
-        let point = |CurvePoint { level, estimate, .. }: &CurvePoint| json!({ "value": level.text, "x": level.x, "mean": estimate.mean(), "interval": estimate.interval(), "runs": estimate.runs() });
-        let line = |line: &Line| json!({ "label": line.label, "points": line.points.iter().map(point).collect::<Value>() });
-        json!({
-            "metric": curve.metric,
-            "setting": curve.path,
-            "log": curve.spacing == Spacing::Log,
-            "headline": curve.headline,
-            "lines": curve.lines.iter().map(line).collect::<Value>(),
-        })
-    };
-    curves.all.iter().map(of_curve).collect()
+/// A curve in a document.
+#[derive(Clone, Debug, Serialize)]
+pub struct CurveEntry {
+    pub metric: String,
+    pub setting: String,
+    pub log: bool,
+    pub headline: String,
+    pub lines: Vec<LineEntry>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub struct LineEntry {
+    pub label: String,
+    pub points: Vec<CurvePointEntry>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub struct CurvePointEntry {
+    pub value: String,
+    pub x: f64,
+    pub mean: f64,
+    pub interval: Option<[f64; 2]>,
+    pub runs: u64,
+}
+
+impl CurveEntry {
+    pub(crate) fn of(curve: &Curve) -> CurveEntry {
+        let point = |CurvePoint { level, estimate, .. }: &CurvePoint| CurvePointEntry {
+            value: level.text.clone(),
+            x: level.x,
+            mean: estimate.mean(),
+            interval: estimate.interval(),
+            runs: estimate.runs(),
+        };
+        let line = |line: &Line| LineEntry {
+            label: line.label.clone(),
+            points: line.points.iter().map(point).collect(),
+        };
+        CurveEntry {
+            metric: curve.metric.clone(),
+            setting: curve.path.clone(),
+            log: curve.spacing == Spacing::Log,
+            headline: curve.headline.clone(),
+            lines: curve.lines.iter().map(line).collect(),
+        }
+    }
 }

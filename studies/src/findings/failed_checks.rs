@@ -3,11 +3,9 @@
 use checks::metric::failure_rate::FailureRate;
 use checks::stats::proportion::Proportion;
 use scenarios::campaigns::failures::Failures;
-use scenarios::campaigns::{Candidate, RunTable};
-use serde_json::{Value, json};
+use scenarios::campaigns::{RunKey, RunTable};
+use serde::Serialize;
 use sim_core::types::number::{counted, whole};
-
-use crate::terminal::screen::Screen;
 
 /// Most checks that have a column each.
 const COLUMNS_MAX: usize = 3;
@@ -22,8 +20,26 @@ pub struct FailedChecks {
     undecided: Vec<(String, u64)>,
 }
 
+/// A check that fails, in a document.
+#[derive(Clone, Debug, Serialize)]
+pub struct FailedCheckEntry {
+    pub check: String,
+    pub candidates: Vec<FailuresEntry>,
+}
+
+/// The failures of one candidate, in a document.
+#[derive(Clone, Debug, Serialize)]
+pub struct FailuresEntry {
+    pub label: String,
+    pub failed: u64,
+    pub runs: u64,
+    pub interval: [f64; 2],
+    /// The first seed that fails.
+    pub seed: Option<u64>,
+}
+
 impl FailedChecks {
-    pub fn of(labels: Vec<String>, runs: &RunTable) -> FailedChecks {
+    pub(crate) fn of(labels: Vec<String>, runs: &RunTable) -> FailedChecks {
         let any = Failures::of(runs, FailureRate::AnyCheck, labels.len());
         FailedChecks {
             by_check: Failures::by_check(runs, labels.len()),
@@ -96,28 +112,36 @@ impl FailedChecks {
         checks.min_by_key(|check| !metrics.contains(&FailureRate::Check(check).metric()))
     }
 
-    /// Suggests the command for a failing run.
-    pub fn suggest_run(&self, candidates: &[Candidate], screen: &mut Screen) {
-        let failing =
-            candidates.iter().zip(&self.any).find_map(|(candidate, own)| Some((candidate, own.first_seed?)));
-        if let Some((candidate, seed)) = failing {
-            screen.suggest_run("a failure", "run", &candidate.loaded, seed);
-        }
+    /// Returns the first candidate that fails a check, and its first such seed.
+    pub fn first_failure(&self) -> Option<RunKey> {
+        self.any
+            .iter()
+            .enumerate()
+            .find_map(|(candidate, own)| Some(RunKey { candidate, seed: own.first_seed? }))
     }
 
-    /// Returns the value of the key `failed_checks`.
-    pub fn to_json(&self) -> Value {
-        let entry = |(check, all): &(String, Vec<Failures>)| {
-            let candidates: Value =
-                self.labels.iter().zip(all).map(|(label, own)| labelled(label, *own)).collect();
-            json!({ "check": check, "candidates": candidates })
+    pub(crate) fn entries(&self) -> Vec<FailedCheckEntry> {
+        let entry = |(check, all): &(String, Vec<Failures>)| FailedCheckEntry {
+            check: check.clone(),
+            candidates: self
+                .labels
+                .iter()
+                .zip(all)
+                .map(|(label, own)| FailuresEntry::of(label, *own))
+                .collect(),
         };
         self.by_check.iter().map(entry).collect()
     }
 }
 
-pub fn labelled(label: &str, failures: Failures) -> Value {
-    let mut value = failures.to_json();
-    value["label"] = label.into();
-    value
+impl FailuresEntry {
+    pub(crate) fn of(label: &str, Failures { rate, first_seed }: Failures) -> FailuresEntry {
+        FailuresEntry {
+            label: label.into(),
+            failed: rate.hits,
+            runs: rate.runs,
+            interval: rate.interval(),
+            seed: first_seed,
+        }
+    }
 }

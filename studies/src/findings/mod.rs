@@ -1,8 +1,14 @@
-//! The findings that `sweep` and `compare` share: curves, failed checks, and the result of a saved run.
+//! The findings that several studies share: curves, failed checks, and the result of a saved run.
 
-pub(crate) mod answer;
-pub(crate) mod curves;
-pub(crate) mod failed_checks;
-pub(crate) mod metric_names;
-pub(crate) mod saved_run;
-pub(crate) mod trend;
+pub mod curves;
+pub mod failed_checks;
+pub mod saved_run;
+pub mod trend;
+
+use scenarios::campaigns::RunTable;
+
+/// Returns whether a panic or a policy's error has ended a run.
+#[must_use]
+pub fn has_error(runs: &RunTable) -> bool {
+    runs.panics().next().is_some() || runs.policy_error().is_some()
+}

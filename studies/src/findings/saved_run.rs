@@ -9,14 +9,33 @@ use scenarios::campaigns::failures::Failures;
 use scenarios::campaigns::{Candidate, RunKey, RunTable};
 use scenarios::runner::attempt;
 use scenarios::runner::verdicts::CheckResult;
-use serde_json::{Value, json};
+use serde::Serialize;
 
 /// The label of the candidate with the overrides of `--change`.
-pub const AFTER: &str = "after";
+pub(crate) const AFTER: &str = "after";
 
 pub struct SavedRun {
     seed: u64,
     candidates: Vec<Rerun>,
+}
+
+/// A saved run in a document.
+#[derive(Clone, Debug, Serialize)]
+pub struct SavedRunEntry {
+    pub seed: u64,
+    pub candidates: Vec<RerunEntry>,
+    /// Only a comparison has these.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub conclusions: Option<Vec<String>>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub struct RerunEntry {
+    pub label: String,
+    pub verdict: &'static str,
+    pub failed_checks: Vec<String>,
+    /// `None` without a baseline that fails, or without a verdict.
+    pub cured: Option<bool>,
 }
 
 struct Rerun {
@@ -154,15 +173,19 @@ impl SavedRun {
         })
     }
 
-    /// Returns the value of the key `saved_run`. A sweep has no baseline, and so no `cured`.
-    pub fn to_json(&self, baseline: Option<usize>) -> Value {
+    /// A sweep has no baseline.
+    pub(crate) fn entry(&self, baseline: Option<usize>) -> SavedRunEntry {
         let entry = |own: &Rerun| {
             let effect = baseline.and_then(|baseline| own.effect(&self.candidates[baseline]));
             let cured =
                 effect.filter(|effect| *effect != Effect::Undecided).map(|effect| effect == Effect::Cured);
-            let failed: Vec<&String> = own.failed().map(|check| &check.name).collect();
-            json!({ "label": own.label, "verdict": own.verdict, "failed_checks": failed, "cured": cured })
+            let failed_checks = own.failed().map(|check| check.name.clone()).collect();
+            RerunEntry { label: own.label.clone(), verdict: own.verdict, failed_checks, cured }
         };
-        json!({ "seed": self.seed, "candidates": self.candidates.iter().map(entry).collect::<Value>() })
+        SavedRunEntry {
+            seed: self.seed,
+            candidates: self.candidates.iter().map(entry).collect(),
+            conclusions: None,
+        }
     }
 }

@@ -11,6 +11,8 @@
 //! longer trigger can be easier to recover from, for example if it opens a circuit breaker. If the system recovers from
 //! the longest trigger, the search therefore tries shorter ones too.
 
+pub mod document;
+mod findings;
 pub mod setup;
 pub(crate) mod size;
 mod stability_map;
@@ -27,6 +29,7 @@ use scenarios::runner::replay::command;
 
 use crate::bisection;
 use crate::options::parameter::{Range, three_digits};
+pub use findings::{Findings, Trials};
 use setup::Setup;
 pub use stability_map::{Column, Region, StabilityMap, Threshold};
 
@@ -65,7 +68,7 @@ pub struct Probe {
 }
 
 /// A search for the smallest triggers that cause a metastable failure.
-pub struct Search<'a, 'b> {
+struct Search<'a, 'b> {
     setup: &'a Setup,
     campaign: &'a mut Campaign<'b>,
     /// Cached run results, by scenario hash and seed.
@@ -83,25 +86,17 @@ const MAJORITY: f64 = 0.5;
 
 impl<'a, 'b> Search<'a, 'b> {
     /// Creates a search that executes its runs through `campaign`.
-    #[must_use]
-    pub fn new(setup: &'a Setup, campaign: &'a mut Campaign<'b>) -> Search<'a, 'b> {
+    fn new(setup: &'a Setup, campaign: &'a mut Campaign<'b>) -> Search<'a, 'b> {
         Search { setup, campaign, cache: BTreeMap::new(), probes: IndexMap::new(), panics: Vec::new() }
     }
 
-    /// Returns the scenario, seed and message of each run that panicked.
-    pub fn panicked_runs(&self) -> impl Iterator<Item = (&ValidScenario, u64, &str)> {
-        self.panics.iter().map(|(loaded, seed, reason)| (loaded, *seed, reason.as_str()))
-    }
-
-    /// Ends the search. Returns the scenarios that it ran, in that order, and their runs.
-    #[must_use]
-    pub fn into_runs(self) -> (Vec<Probe>, RunTable) {
+    fn into_trials(self) -> Trials {
         let keyed = |((hash, seed), run): ((String, u64), LoggedSummary)| {
             Some((RunKey { seed, candidate: self.probes.get_index_of(&hash)? }, run))
         };
         let mut runs = RunTable::default();
         runs.add(self.cache.into_iter().filter_map(keyed).collect());
-        (self.probes.into_values().collect(), runs)
+        Trials { probes: self.probes.into_values().collect(), runs, panics: self.panics }
     }
 
     /// Runs the search. If the campaign is interrupted, returns the results so far.
@@ -109,7 +104,7 @@ impl<'a, 'b> Search<'a, 'b> {
     /// # Errors
     /// A parameter combination is not a valid scenario, the recovery metric does not exist, or a run hit a limit so
     /// that its recovery is unknown.
-    pub fn run(&mut self) -> Result<StabilityMap, ScenarioError> {
+    fn run(&mut self) -> Result<StabilityMap, ScenarioError> {
         let mut brackets: Vec<Bracket> = self.sites().into_iter().map(Bracket::at).collect();
         let range = &self.setup.duration;
         // Probe without the trigger first, then with the longest and shortest durations, then bisect.

@@ -17,6 +17,7 @@ use sim_core::{Distribution, Load, SimDuration};
 use super::Value;
 use crate::options::goal::Requirement;
 use crate::options::parameter::{Parameter, Range, Unit, Values};
+use crate::refuse;
 
 /// User options for a metastability search. Omitted options are derived from the scenario.
 #[derive(Clone, Debug, Default)]
@@ -29,6 +30,8 @@ pub struct SearchOptions {
     pub load: Option<Parameter>,
     /// Condition that a run must meet to count as recovered.
     pub recovered: Option<Requirement>,
+    /// Relative precision of each threshold.
+    pub tolerance: Option<f64>,
 }
 
 /// Fully resolved parameters of a metastability search.
@@ -60,10 +63,8 @@ pub struct Setup {
 
 /// Default number of load levels.
 const DEFAULT_LOAD_LEVELS: usize = 8;
-
-fn refuse<T>(message: impl Into<String>) -> Result<T, ScenarioError> {
-    Err(ScenarioError::Comparison(message.into()))
-}
+const DEFAULT_TOLERANCE: f64 = 0.05;
+const TOLERANCE_MIN: f64 = 0.001;
 
 /// Replaces short names. The search reports an invalid value, after the more specific errors of its setup.
 fn with_full_paths(mut wanted: SearchOptions, scenario: &str, overrides: &[String]) -> SearchOptions {
@@ -147,7 +148,7 @@ impl Setup {
             size: wanted.size.map(values),
             load: load.map(values),
             recovered,
-            tolerance: 0.05,
+            tolerance: wanted.tolerance.unwrap_or(DEFAULT_TOLERANCE).max(TOLERANCE_MIN),
             seeds,
         })
     }

@@ -1,9 +1,7 @@
 //! Results of a metastability search: trigger thresholds by load and size, the classification of each load, and summary
 //! sentences.
 
-use scenarios::format::build_id::VERSION;
 use serde::Serialize;
-use serde_json::{Value as Json, json};
 
 use super::setup::Setup;
 use super::size::SizeThreshold;
@@ -50,7 +48,7 @@ pub enum Threshold {
 }
 
 /// The search result for one combination of load and trigger size.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct Column {
     /// The load, or `None` if the scenario's load was not varied.
     pub load: Option<Value>,
@@ -235,45 +233,6 @@ fn conclude(setup: &Setup, columns: &[Column], regions: &[(Option<Value>, Region
     sentences
 }
 
-impl StabilityMap {
-    /// Returns the JSON document that `metastable --json` prints.
-    #[must_use]
-    pub fn to_json(&self, setup: &Setup) -> Json {
-        let regions: Vec<Json> = self
-            .regions
-            .iter()
-            .map(|(load, region)| json!({ "load": load.as_ref().map(|l| &l.1), "region": region }))
-            .collect();
-        let columns: Vec<Json> = self
-            .columns
-            .iter()
-            .map(|column| {
-                json!({
-                    "load": column.load.as_ref().map(|load| &load.1),
-                    "size": column.size.as_ref().map(|size| &size.1),
-                    "threshold": column.threshold,
-                    "unwell_share": column.unwell_share,
-                })
-            })
-            .collect();
-        json!({
-            "schema": 1,
-            "version": VERSION,
-            "scenario": setup.scenario,
-            "trigger": { "fault": setup.fault, "duration": setup.duration_path, "size": setup.size.as_ref().map(|s| &s.0) },
-            "load": setup.load.as_ref().map(|load| &load.0),
-            "recovered": setup.recovered.text,
-            "durations_ns": { "shortest": setup.duration.low, "longest": setup.duration.high },
-            "seeds": { "first": setup.seeds.start, "last": setup.seeds.end.saturating_sub(1) },
-            "regions": regions,
-            "thresholds": columns,
-            "least_sizes": self.least_sizes,
-            "conclusions": self.conclusions,
-            "stopped": self.stopped,
-        })
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::{Region, Threshold, map};
@@ -281,7 +240,7 @@ mod tests {
     use crate::metastable::{Bracket, GridPoint, MAJORITY};
 
     fn wanted() -> SearchOptions {
-        SearchOptions { duration: None, size: None, load: None, recovered: None }
+        SearchOptions::default()
     }
 
     /// Builds the result of a 20-run search. `stuck` is the share of runs that never recover from the longest trigger,

@@ -5,20 +5,30 @@ use std::ops::Range;
 use checks::metric::failure_rate::FailureRate;
 use checks::metric::{self, is_known};
 use indexmap::IndexSet;
+use scenarios::format::error::ScenarioError;
 use scenarios::format::escape::quoted;
 use scenarios::resolve::load;
-use studies::compare::Source;
-use studies::options::named_check::NamedCheck;
 
-use crate::cli::error::{CliError, cli_error};
+use super::named_check::NamedCheck;
+use crate::refuse;
+
+/// Something that a study adds to its request.
+#[derive(Clone, Copy, Debug)]
+pub enum Completion<'a> {
+    /// The beginning of a metric's name stands for the only metric that has it.
+    Metric { typed: &'a str, full: &'a str },
+    /// An override adds a check to one scenario, or else to all.
+    Check { addition: &'a str, scenario: Option<&'a str> },
+}
 
 /// Replaces the name in each metric, bound or gate. Appends an override for each of those checks that all scenarios
 /// lack. Refuses a wish for more failures, and leaves all other errors to the study.
-pub fn resolve<'a>(
+pub(crate) fn resolve<'a>(
     scenarios: &[String],
     overrides: &mut Vec<String>,
     texts: impl IntoIterator<Item = &'a mut String>,
-) -> Result<(), CliError> {
+    on_completion: &dyn Fn(Completion<'_>),
+) -> Result<(), ScenarioError> {
     let mut announced = IndexSet::new();
     for text in texts {
         let place = name_in(text);
@@ -28,42 +38,32 @@ pub fn resolve<'a>(
         let Some(check) = found.first() else {
             if let Some(full) = completed(name) {
                 if announced.insert(full) {
-                    say!("squall: {name} is {full}");
+                    on_completion(Completion::Metric { typed: name, full });
                 }
                 text.replace_range(place, full);
             }
             continue;
         };
         if text.starts_with("most:") || text[place.end..].starts_with('>') {
-            return Err(cli_error(format!(
+            return refuse(format!(
                 "{text} asks for more failures, because {name} stands for the share of runs that fail that check; \
                  write {} or {}",
                 quoted(&format!("{name}<=1%")),
                 quoted(&format!("least:{name}"))
-            )));
+            ));
         }
         text.replace_range(place, &check.metric);
         if let Some(addition) = check.addition.clone().filter(|_| found.iter().all(|other| other == check)) {
-            say!("squall: adding the check, as with --set {}", quoted(&addition));
+            on_completion(Completion::Check { addition: &addition, scenario: None });
             overrides.push(addition);
         }
     }
     Ok(())
 }
 
-/// Gives a source the checks among the metrics, bounds or gates in `texts` that it still lacks.
-pub fn add_checks<'a>(
-    source: &mut Source,
-    overrides: &[String],
-    texts: impl IntoIterator<Item = &'a String>,
-) {
-    for text in texts {
-        let check = find(&source.scenario, &[&source.overrides, overrides].concat(), &text[name_in(text)]);
-        if let Some(addition) = check.and_then(|check| check.addition) {
-            say!("squall: adding the check to {}, as with --set {}", source.scenario, quoted(&addition));
-            source.overrides.push(addition);
-        }
-    }
+/// Returns the override that adds the check in a metric, a bound or a gate, if the scenario lacks it.
+pub(crate) fn missing_check(scenario: &str, overrides: &[String], text: &str) -> Option<String> {
+    find(scenario, overrides, &text[name_in(text)])?.addition
 }
 
 fn find(scenario: &str, overrides: &[String], name: &str) -> Option<NamedCheck> {

@@ -1,8 +1,9 @@
 //! Parsers for the options of commands and comparison files: fields to vary ([`vary`]), parameter ranges
-//! ([`parameter`]), metrics ([`metric`]), and objectives and bounds ([`goal`]).
+//! ([`parameter`]), metrics ([`metric`], [`metric_names`]), and objectives and bounds ([`goal`]).
 
 pub mod goal;
 pub mod metric;
-pub mod named_check;
+pub mod metric_names;
+mod named_check;
 pub mod parameter;
 pub mod vary;

@@ -6,15 +6,12 @@ use std::ops::Range;
 use checks::stats::paired::Difference;
 use checks::stats::summary::Summary;
 use indexmap::IndexMap;
-use scenarios::format::build_id::VERSION;
-use serde::{Serialize, Serializer};
-use serde_json::{Value, json};
 
 use super::Plan;
 use super::conclusions::conclude;
 pub use super::sensitivity::Sensitivity;
 use super::sensitivity::sensitivity;
-use crate::compare::comparison::{is_sound, summary_json};
+use crate::compare::comparison::is_sound;
 use crate::compare::undone::{Undone, may_win};
 use crate::compare::{RunKey, RunSummary, RunTable};
 use crate::harm::shortfall::{Field, Shortfalls};
@@ -42,7 +39,7 @@ pub struct Sweep {
 }
 
 /// The results for one point of a sweep.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug)]
 pub struct PointResult {
     /// Display name, made of the point's parameter values.
     pub label: String,
@@ -53,7 +50,6 @@ pub struct PointResult {
     /// Number of runs at this point.
     pub worlds: u64,
     /// Summary statistics of each requested metric.
-    #[serde(serialize_with = "summaries")]
     pub metrics: IndexMap<String, Summary>,
     /// The bounds that this point's means violate.
     pub breaks: Vec<String>,
@@ -61,10 +57,6 @@ pub struct PointResult {
     pub unexpected: u64,
     /// Number of runs in which a check failed, expected or not.
     pub failed: u64,
-}
-
-fn summaries<S: Serializer>(metrics: &IndexMap<String, Summary>, serializer: S) -> Result<S::Ok, S::Error> {
-    serializer.collect_map(metrics.iter().map(|(name, summary)| (name, summary_json(name, summary))))
 }
 
 fn mean(known: &RunTable, seeds: &Range<u64>, candidate: usize, metric: &str) -> Option<f64> {
@@ -262,31 +254,5 @@ impl Sweep {
     #[must_use]
     pub fn is_infeasible(&self, plan: &Plan) -> bool {
         !self.stopped && plan.spec.objective.is_some() && self.best.is_none()
-    }
-
-    /// Returns the JSON document that `sweep --json` prints.
-    #[must_use]
-    pub fn document(&self, plan: &Plan) -> Value {
-        let paths: Vec<&str> = plan.parameters.iter().map(|parameter| parameter.path.as_str()).collect();
-        let label = |index: usize| &self.points[index].label;
-        let confirmed = self.confirmed.as_ref().map(|(other, difference)| {
-            json!({ "against": label(*other), "difference": difference.mean, "ci95": difference.ci95,
-                    "p_value": difference.p_value, "worlds": difference.worlds })
-        });
-        json!({
-            "schema": 1,
-            "version": VERSION,
-            "scenario": plan.scenario,
-            "design": if plan.spec.latin.is_some() { "latin hypercube" } else { "grid" },
-            "parameters": paths,
-            "seeds": { "first": plan.seeds.start, "last": plan.seeds.end.saturating_sub(1) },
-            "points": self.points,
-            "best": self.best.map(label),
-            "confirmed": confirmed,
-            "front": self.front.iter().map(|index| label(*index)).collect::<Vec<_>>(),
-            "sensitivity": self.sensitivity,
-            "conclusions": self.conclusions,
-            "stopped": self.stopped,
-        })
     }
 }

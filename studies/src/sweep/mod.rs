@@ -1,7 +1,9 @@
 //! Parameter sweeps: run one scenario at many points of a parameter space, all with the same seeds.
 //!
+//! [`study`] takes a request and returns the [`Findings`].
 //! `options::parameter` defines what varies, `design` chooses the points, `options::goal` defines the objective and
-//! bounds, `analyze` analyzes the results, and `conclusions` words them. `threshold` adds points where a check begins to fail.
+//! bounds, `analyze` analyzes the results, and `conclusions` words them. `threshold` adds points where a check begins to fail,
+//! and `onsets` words those.
 //!
 //! With successive halving (Karnin, Koren and Somekh 2013; Jamieson and Talwalkar 2016), every point first runs on a
 //! few seeds. The better half continues with twice as many seeds, until one point is left.
@@ -9,7 +11,11 @@
 pub mod analyze;
 mod conclusions;
 pub(crate) mod design;
+pub mod document;
+mod findings;
+pub mod onsets;
 mod sensitivity;
+pub mod study;
 pub mod threshold;
 
 use std::ops::Range;
@@ -26,8 +32,10 @@ use crate::compare::validate_metrics::check_metrics;
 use crate::compare::variants;
 use crate::options::goal::{Objective, Requirement};
 use crate::options::parameter::Parameter;
+use crate::refuse;
 pub use analyze::Sweep;
 use design::Point;
+pub use findings::Findings;
 
 /// A sweep's options as the user gave them, in the form that a shard's manifest stores.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -74,10 +82,6 @@ pub struct Plan {
     pub confirm: u64,
     /// The part of the seeds that this process runs, when a sweep is split over several processes.
     pub part: SeedShard,
-}
-
-fn refuse<T>(message: impl Into<String>) -> Result<T, ScenarioError> {
-    Err(ScenarioError::Comparison(message.into()))
 }
 
 impl Plan {

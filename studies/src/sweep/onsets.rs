@@ -4,26 +4,51 @@ use checks::metric::failure_rate::FailureRate;
 use scenarios::campaigns::RunTable;
 use scenarios::campaigns::failures::Failures;
 use scenarios::runner::replay::command;
-use serde_json::{Value, json};
-use studies::sweep::Plan;
-use studies::sweep::threshold::Onset;
+use serde::Serialize;
 
-use crate::study::failed_checks::labelled;
+use super::Plan;
+use super::threshold::Onset;
+use crate::findings::failed_checks::FailuresEntry;
 
-pub struct Thresholds<'a> {
-    checks: FailureRate<'a>,
+pub struct Thresholds {
+    /// The failure rate of the checks, and the words for them.
+    metric: String,
+    subject: String,
     pub onsets: Vec<Onset>,
     /// The failures of each point.
     failures: Vec<Failures>,
 }
 
-impl<'a> Thresholds<'a> {
-    pub fn new(checks: FailureRate<'a>, onsets: Vec<Onset>, plan: &Plan, runs: &RunTable) -> Thresholds<'a> {
-        Thresholds { checks, onsets, failures: Failures::of(runs, checks, plan.points.len()) }
+/// An onset in a document.
+#[derive(Clone, Debug, Serialize)]
+pub struct OnsetEntry {
+    pub metric: String,
+    pub setting: String,
+    pub passes: Option<SideEntry>,
+    pub fails: Option<SideEntry>,
+    pub command: Option<String>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub struct SideEntry {
+    pub value: String,
+    #[serde(flatten)]
+    pub failures: FailuresEntry,
+}
+
+impl Thresholds {
+    pub(super) fn new(
+        checks: FailureRate<'_>,
+        onsets: Vec<Onset>,
+        plan: &Plan,
+        runs: &RunTable,
+    ) -> Thresholds {
+        let failures = Failures::of(runs, checks, plan.points.len());
+        Thresholds { metric: checks.metric(), subject: checks.subject(), onsets, failures }
     }
 
     pub fn sentences(&self, plan: &Plan) -> Vec<String> {
-        let check = self.checks.subject();
+        let check = &self.subject;
         if self.onsets.is_empty() {
             return vec![format!("{check} has no verdict in any run, so its threshold is unknown")];
         }
@@ -81,21 +106,17 @@ impl<'a> Thresholds<'a> {
         Some(command("run", &loaded.name, &loaded.overrides, self.failures[onset.fails?].first_seed))
     }
 
-    /// Returns the value of the key `thresholds`.
-    pub fn to_json(&self, plan: &Plan) -> Value {
-        let side = |point: usize| {
-            let mut side = labelled(&plan.candidates[point].label, self.failures[point]);
-            side["value"] = plan.points[point].values[0].as_str().into();
-            side
+    pub(super) fn entries(&self, plan: &Plan) -> Vec<OnsetEntry> {
+        let side = |point: usize| SideEntry {
+            value: plan.points[point].values[0].clone(),
+            failures: FailuresEntry::of(&plan.candidates[point].label, self.failures[point]),
         };
-        let entry = |onset: &Onset| {
-            json!({
-                "metric": self.checks.metric(),
-                "setting": plan.parameters[0].path,
-                "passes": onset.passes.map(side),
-                "fails": onset.fails.map(side),
-                "command": self.command(plan, onset),
-            })
+        let entry = |onset: &Onset| OnsetEntry {
+            metric: self.metric.clone(),
+            setting: plan.parameters[0].path.clone(),
+            passes: onset.passes.map(side),
+            fails: onset.fails.map(side),
+            command: self.command(plan, onset),
         };
         self.onsets.iter().map(entry).collect()
     }

@@ -24,26 +24,28 @@ pub struct Onset {
 }
 
 /// A search for the onset of failures.
-pub struct ThresholdSearch<'a> {
-    pub checks: FailureRate<'a>,
-    overrides: &'a [String],
+#[derive(Clone, Debug)]
+pub(super) struct ThresholdSearch {
+    /// `None` for any check.
+    check: Option<String>,
+    overrides: Vec<String>,
     /// The parameters with the user's names, from which the points have their labels.
     parameters: Vec<Parameter>,
     range: Range,
     tolerance: f64,
 }
 
-impl<'a> ThresholdSearch<'a> {
+impl ThresholdSearch {
     /// `overrides` are those of the plan.
     ///
     /// # Errors
     /// The values of the first parameter are no numbers.
     pub fn new(
         plan: &Plan,
-        overrides: &'a [String],
-        checks: FailureRate<'a>,
+        overrides: &[String],
+        checks: FailureRate<'_>,
         tolerance: f64,
-    ) -> Result<ThresholdSearch<'a>, ScenarioError> {
+    ) -> Result<ThresholdSearch, ScenarioError> {
         let parameters = plan.spec.parameters.iter().map(|text| text.parse());
         let parameters: Vec<Parameter> = parameters.collect::<Result<_, String>>().or_else(refuse)?;
         let Some(mut range) = range_of(&parameters[0].values) else {
@@ -55,7 +57,15 @@ impl<'a> ThresholdSearch<'a> {
         // The ends of `loss=0..1` are whole numbers, but the setting takes fractions.
         let fraction = format!("{}={}", plan.parameters[0].path, range.text(range.low + 0.5));
         range.whole &= plan.candidates[0].loaded.with(&[fraction]).is_err();
-        Ok(ThresholdSearch { checks, overrides, parameters, range, tolerance })
+        let check = match checks {
+            FailureRate::AnyCheck => None,
+            FailureRate::Check(name) => Some(name.into()),
+        };
+        Ok(ThresholdSearch { check, overrides: overrides.to_vec(), parameters, range, tolerance })
+    }
+
+    pub fn checks(&self) -> FailureRate<'_> {
+        self.check.as_deref().map_or(FailureRate::AnyCheck, FailureRate::Check)
     }
 
     /// Adds points to a plan whose grid has run, and their runs to `runs`.
@@ -81,12 +91,12 @@ impl<'a> ThresholdSearch<'a> {
                 point.coordinates[0] = *value;
                 point.values[0] = self.range.text(*value);
                 let (points, candidates) =
-                    design::candidates(&plan.scenario, self.overrides, &self.parameters, vec![point])?;
+                    design::candidates(&plan.scenario, &self.overrides, &self.parameters, vec![point])?;
                 plan.points.extend(points);
                 plan.candidates.extend(candidates);
             }
             plan.run_stage(&added, plan.seeds.clone(), runs, campaign);
-            let failures = Failures::of(runs, self.checks, plan.points.len());
+            let failures = Failures::of(runs, self.checks(), plan.points.len());
             let rates = added.iter().map(|point| failures[*point].rate);
             Ok(rates.map(|rate| (rate.runs > 0 && !campaign.is_stopped()).then_some(rate.hits > 0)).collect())
         })?;
@@ -94,7 +104,7 @@ impl<'a> ThresholdSearch<'a> {
     }
 
     fn onsets(&self, plan: &Plan, runs: &RunTable) -> Vec<Onset> {
-        let failures = Failures::of(runs, self.checks, plan.points.len());
+        let failures = Failures::of(runs, self.checks(), plan.points.len());
         let mut lines: IndexMap<&[String], Vec<usize>> = IndexMap::new();
         for (index, point) in
             plan.points.iter().enumerate().filter(|(index, _)| failures[*index].rate.runs > 0)

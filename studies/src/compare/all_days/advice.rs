@@ -1,12 +1,13 @@
 //! The recommendation for all days, with its trade, as sentences and as JSON.
 
 use scenarios::runner::replay::command;
-use serde_json::{Value, json};
-use studies::bad_days::Severity;
-use studies::compare::all_days::balance::{Balance, Item, Verdict};
-use studies::compare::all_days::recommendation::Objection;
+use serde::Serialize;
 
+use super::balance::{Balance, Item, Verdict};
+use super::days::Coverage;
+use super::recommendation::Objection;
 use super::review::Review;
+use crate::bad_days::Severity;
 
 /// Most candidates whose trade gets sentences of its own.
 const TRADES_MAX: usize = 5;
@@ -18,6 +19,39 @@ enum Advice {
     NoDifference,
     /// The reason why there is no recommendation.
     Open(String),
+}
+
+/// The recommendation for all days, in a document.
+#[derive(Clone, Debug, Serialize)]
+pub struct AdviceEntry {
+    pub choose: Vec<String>,
+    pub candidates: Vec<BalanceEntry>,
+    /// The names of the bad days.
+    pub tried: Vec<String>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub struct BalanceEntry {
+    pub candidate: String,
+    pub verdict: &'static str,
+    pub gain: Option<EffectEntry>,
+    pub loss: Option<EffectEntry>,
+    /// The loss on the mildest day that rules the candidate out.
+    pub mildest: Option<EffectEntry>,
+    pub unknowns: Vec<String>,
+}
+
+/// A gain or a loss on one day.
+#[derive(Clone, Debug, Serialize)]
+pub struct EffectEntry {
+    pub day: String,
+    pub kind: &'static str,
+    pub severity: &'static str,
+    pub effect: &'static str,
+    pub metric: String,
+    pub before: f64,
+    pub after: f64,
+    pub command: String,
 }
 
 impl Review {
@@ -54,7 +88,7 @@ impl Review {
     }
 
     /// Returns the last line, if there are bad days.
-    pub(super) fn answer(&self) -> Option<String> {
+    pub fn answer(&self) -> Option<String> {
         self.coverage.as_ref()?;
         if self.is_stopped() {
             return Some("Stopped early: not all bad days were tried".into());
@@ -85,7 +119,7 @@ impl Review {
     }
 
     /// Returns the trades that the answer leaves out, and each candidate's mildest reversal.
-    pub(super) fn trades(&self) -> Vec<String> {
+    pub fn trades(&self) -> Vec<String> {
         let mut sentences = Vec::new();
         let stated = self.main_balance().filter(|_| self.has_bad_days()).map(|balance| balance.candidate);
         for balance in self.recommendation().balances.iter().take(TRADES_MAX).filter(|_| !self.is_stopped()) {
@@ -105,7 +139,7 @@ impl Review {
     }
 
     /// Returns the name of each candidate's mildest reversal, or else of its largest loss, and a command that runs it.
-    pub(super) fn replays(&self) -> Vec<(String, String)> {
+    pub fn replays(&self) -> Vec<(String, String)> {
         let replay = |balance: &Balance| {
             let item = balance.mildest(&self.days).or(balance.worst())?;
             let name = format!("A run of {} ({})", self.label(balance.candidate), self.days[item.day].name());
@@ -160,24 +194,28 @@ impl Review {
         }
     }
 
-    /// Returns the value of the key `advice`.
-    pub(super) fn advice_json(&self) -> Value {
-        let item = |candidate: usize, item: &Item, [before, after]: [f64; 2]| {
-            let day = &self.days[item.day];
-            json!({ "day": day.name(), "kind": day.kind(), "severity": item.severity.name(), "effect": item.loss.harm.name(),
-                    "metric": item.loss.metric, "before": before, "after": after, "command": self.command(candidate, item) })
+    pub(crate) fn advice_entry(&self, coverage: &Coverage) -> AdviceEntry {
+        let item = |candidate: usize, item: &Item, [before, after]: [f64; 2]| EffectEntry {
+            day: self.days[item.day].name().into(),
+            kind: self.days[item.day].kind(),
+            severity: item.severity.name(),
+            effect: item.loss.harm.name(),
+            metric: item.loss.metric.clone(),
+            before,
+            after,
+            command: self.command(candidate, item),
         };
         let candidate = |balance: &Balance| {
             let loss = |own: &Item| item(balance.candidate, own, own.loss.means);
             let gain = |own: &Item| item(balance.candidate, own, [own.loss.means[1], own.loss.means[0]]);
-            json!({
-                "candidate": self.label(balance.candidate),
-                "verdict": balance.verdict().name(),
-                "gain": balance.gains.first().map(gain),
-                "loss": balance.worst().map(loss),
-                "mildest": balance.mildest(&self.days).map(loss),
-                "unknowns": balance.unknowns,
-            })
+            BalanceEntry {
+                candidate: self.label(balance.candidate).into(),
+                verdict: balance.verdict().name(),
+                gain: balance.gains.first().map(gain),
+                loss: balance.worst().map(loss),
+                mildest: balance.mildest(&self.days).map(loss),
+                unknowns: balance.unknowns.clone(),
+            }
         };
         let chosen = match self.advice() {
             Advice::Choose => self.chosen(),
@@ -185,10 +223,10 @@ impl Review {
             Advice::NoDifference | Advice::Open(_) => Vec::new(),
         };
         let balances = self.recommendation().balances.iter().filter(|_| !self.is_stopped());
-        json!({
-            "choose": chosen,
-            "candidates": balances.map(candidate).collect::<Vec<_>>(),
-            "tried": self.coverage.as_ref().map(|coverage| &coverage.tried),
-        })
+        AdviceEntry {
+            choose: chosen.into_iter().map(String::from).collect(),
+            candidates: balances.map(candidate).collect(),
+            tried: coverage.tried.clone(),
+        }
     }
 }

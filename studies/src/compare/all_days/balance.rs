@@ -1,7 +1,7 @@
 //! Weighs a candidate's gains against its losses over all days.
 
 use crate::bad_days::Severity;
-use crate::compare::review::Judged;
+use crate::compare::judged::Judged;
 use crate::harm::{Harm, Loss};
 
 /// A bad day's difference below this size does not count.

@@ -3,7 +3,7 @@
 use super::balance::{Balance, Verdict};
 use crate::bad_days::{Duty, Severity};
 use crate::compare::analyze::prefers_smallest;
-use crate::compare::review::Judged;
+use crate::compare::judged::Judged;
 use crate::harm::Harm;
 
 /// A reason against a candidate that no gain outweighs. An index is that of a day.

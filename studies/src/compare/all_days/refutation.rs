@@ -14,7 +14,7 @@ use super::days::{self, Coverage};
 use super::recommendation::Recommendation;
 use super::waivers;
 use crate::bad_days::{BadDay, Duty, Severity};
-use crate::compare::review::Judged;
+use crate::compare::judged::Judged;
 use crate::compare::{Gate, Plan, RunTable, ranges};
 use crate::harm::{Harm, Loss};
 

@@ -1,26 +1,18 @@
-//! A comparison as written and on its bad days, and the tables and sentences that cover them all.
+//! A comparison as written and on its bad days, and the sentences that cover them all.
 
 use std::sync::OnceLock;
 
 use checks::metric;
-use checks::metric::served::{Aspect, Percentile};
+use scenarios::campaigns::Campaign;
 use scenarios::campaigns::caveat_tally::CaveatTally;
-use scenarios::campaigns::{Campaign, RunKey};
-use serde_json::{Value, json};
+use scenarios::format::error::ScenarioError;
 use sim_core::types::number::{number, percent_trimmed};
-use studies::compare::all_days::balance::weight;
-use studies::compare::all_days::days::Coverage;
-use studies::compare::all_days::recommendation::Recommendation;
-use studies::compare::reservations::Reservations;
-use studies::compare::review::{Judged, Regression};
-use studies::harm::amount;
-use studies::varied::caveats;
 
-use crate::cli::error::CliError;
-
-/// The remark of a comparison without bad days.
-pub const NO_BAD_DAYS: &str =
-    "No bad days were tried; add --bad-days for crashes, hangs, slow nodes and surges";
+use super::balance::weight;
+use super::days::Coverage;
+use super::recommendation::Recommendation;
+use crate::compare::judged::{Judged, Regression};
+use crate::compare::reservations::Reservations;
 
 pub struct Review {
     /// The comparison as written, and then on each bad day that ran with all seeds.
@@ -31,25 +23,21 @@ pub struct Review {
 }
 
 impl Review {
-    pub fn of(usual: Judged) -> Review {
-        Review::of_days(vec![usual], None)
-    }
-
-    pub fn of_days(days: Vec<Judged>, coverage: Option<Coverage>) -> Review {
+    pub(crate) fn new(days: Vec<Judged>, coverage: Option<Coverage>) -> Review {
         Review { days, coverage, recommendation: OnceLock::new() }
     }
 
-    pub(super) fn recommendation(&self) -> &Recommendation {
+    pub fn recommendation(&self) -> &Recommendation {
         self.recommendation.get_or_init(|| Recommendation::of(&self.days))
     }
 
     /// Returns the bad days that only some candidates can have.
-    pub(super) fn skipped(&self) -> &[String] {
+    pub fn skipped(&self) -> &[String] {
         self.coverage.as_ref().map_or(&[], |coverage| &coverage.skipped)
     }
 
     /// Measures the causes of the largest regressions.
-    pub(super) fn explain(&mut self, campaign: &mut Campaign<'_>) -> Result<(), CliError> {
+    pub(crate) fn explain(&mut self, campaign: &mut Campaign<'_>) -> Result<(), ScenarioError> {
         let names: Vec<String> =
             self.largest_regressions().iter().map(|(day, _)| day.name().into()).collect();
         for day in self.days.iter_mut().filter(|day| names.iter().any(|name| name == day.name())) {
@@ -72,7 +60,7 @@ impl Review {
 
     /// Counts the caveats of the runs as written.
     pub fn caveats(&self) -> CaveatTally {
-        caveats(self.usual())
+        self.usual().caveats()
     }
 
     /// Returns the regressions of all days, the weightiest first.
@@ -88,7 +76,7 @@ impl Review {
     }
 
     /// Returns the regressions that are explained, at most one for a day and a candidate.
-    pub(super) fn largest_regressions(&self) -> Vec<(&Judged, Regression)> {
+    pub fn largest_regressions(&self) -> Vec<(&Judged, Regression)> {
         let mut largest: Vec<(&Judged, Regression)> = Vec::new();
         for (day, one) in self.regressions() {
             let is_new = largest
@@ -107,12 +95,12 @@ impl Review {
     }
 
     /// Marks sentences about the usual day, if there are others.
-    pub(super) fn as_written(&self, sentences: &[String]) -> impl Iterator<Item = String> {
+    pub fn as_written(&self, sentences: &[String]) -> impl Iterator<Item = String> {
         let prefix = if self.has_bad_days() { format!("{}: ", self.usual().name()) } else { String::new() };
         sentences.iter().map(move |sentence| format!("{prefix}{sentence}"))
     }
 
-    pub(super) fn of_bad_days(&self) -> Vec<String> {
+    pub fn of_bad_days(&self) -> Vec<String> {
         if !self.has_bad_days() {
             return Vec::new();
         }
@@ -125,7 +113,7 @@ impl Review {
     }
 
     /// Returns the failed gates of the bad days, and the unknown numbers that decide on them.
-    pub(super) fn findings(&self) -> Vec<String> {
+    pub fn findings(&self) -> Vec<String> {
         let mut sentences: Vec<String> = self
             .skipped()
             .iter()
@@ -141,7 +129,8 @@ impl Review {
                 .iter()
                 .filter(|gate| !gate.passes)
                 .map(|gate| day.reservations.of_gate(gate, &day.found.labels));
-            let idle = caveats(day)
+            let idle = day
+                .caveats()
                 .of_faults()
                 .sentences()
                 .into_iter()
@@ -155,77 +144,13 @@ impl Review {
         ));
         sentences
     }
-
-    /// Returns the head and a row for each day and metric, with the candidates' means.
-    pub(super) fn table(&self, head: impl Iterator<Item = String>) -> Vec<Vec<String>> {
-        let rows = self.days.iter().flat_map(rows);
-        [["day".to_string(), "metric".to_string()].into_iter().chain(head).collect()]
-            .into_iter()
-            .chain(rows)
-            .collect()
-    }
-
-    /// Returns the value of the key `regressions`.
-    pub(super) fn regressions_json(&self) -> Value {
-        let entry = |(day, one): &(&Judged, Regression)| {
-            let [before, after] = one.loss.means;
-            let causes = day
-                .causes(one.candidate)
-                .into_iter()
-                .map(|(metric, before, after)| json!({ "metric": metric, "before": before, "after": after }));
-            json!({ "day": day.name(), "candidate": day.found.labels[one.candidate], "metric": one.loss.metric, "before": before,
-                    "after": after, "seed": one.loss.seed, "causes": causes.collect::<Vec<_>>() })
-        };
-        self.regressions().iter().map(entry).collect()
-    }
 }
 
 /// Most regressions that are explained.
 const REGRESSIONS_MAX: usize = 3;
 
-/// Returns a day's rows: the selected metrics, the main ones, and those that tell more.
-fn rows(day: &Judged) -> Vec<Vec<String>> {
-    let worse = day.regressions();
-    let means = |name: &str| -> Option<Vec<f64>> {
-        let mean = |candidate| {
-            let values =
-                day.found.seeds.iter().filter_map(|&seed| day.runs.value(RunKey { seed, candidate }, name));
-            Some(checks::stats::summary::Summary::of(values.collect())?.mean)
-        };
-        (0..day.found.labels.len()).map(mean).collect()
-    };
-    let shown = day
-        .shown()
-        .map(|(name, metric)| (name.clone(), metric.candidates.iter().map(|own| own.mean).collect()));
-    let mut all: Vec<(String, Vec<f64>)> = shown.collect();
-    let is_near = |a: &[f64], b: &[f64]| a.iter().zip(b).all(|(a, b)| (a - b).abs() <= 0.02 * b.abs());
-    for name in [Aspect::FullReplies, Aspect::Wait(Percentile::P99)].map(|aspect| aspect.metric(None)) {
-        let own = means(&name).filter(|own| !all.iter().any(|(_, known)| is_near(own, known)));
-        all.extend(own.map(|own| (name, own)));
-    }
-    for name in worse.iter().map(|one| &one.loss.metric) {
-        let own = means(name).filter(|_| all.iter().all(|(known, _)| known != name));
-        all.extend(own.map(|own| (name.clone(), own)));
-    }
-    let row = |(index, (name, means)): (usize, &(String, Vec<f64>))| {
-        let cell = |(c, mean): (usize, &f64)| {
-            let is_worse = worse.iter().any(|one| one.candidate == c && one.loss.metric == *name);
-            format!("{}{}", if is_worse { "worse: " } else { "" }, amount(name, *mean))
-        };
-        let label = if index == 0 { day.name() } else { "" };
-        [label.to_string(), name.clone()].into_iter().chain(means.iter().enumerate().map(cell)).collect()
-    };
-    all.iter().enumerate().map(row).collect()
-}
-
-pub(super) fn caveats(day: &Judged) -> CaveatTally {
-    let metrics: Vec<String> = day.found.metrics.keys().cloned().collect();
-    let all = caveats::of_study(&day.plan.candidates, &metrics, &day.runs);
-    day.reservations.qualify(all)
-}
-
 /// Describes a regression, and what rose with it.
-pub(super) fn regression(day: &Judged, one: &Regression) -> String {
+pub fn regression(day: &Judged, one: &Regression) -> String {
     let [before, after] = one.loss.amounts();
     let causes: Vec<String> = day
         .causes(one.candidate)

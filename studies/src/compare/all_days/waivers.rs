@@ -6,7 +6,7 @@ use super::balance::items;
 use crate::bad_days::Duty;
 use crate::compare::Gate;
 use crate::compare::gate_result::GateResult;
-use crate::compare::review::Judged;
+use crate::compare::judged::Judged;
 use crate::harm::Harm;
 
 pub(super) fn grant(judged: &mut Judged, gates: &[Gate]) {

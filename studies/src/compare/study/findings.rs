@@ -3,32 +3,32 @@
 use checks::stats::summary::Summary;
 use reports::data::curve::{Curves, Spacing};
 use scenarios::campaigns::RunTable;
-use serde_json::Value;
-use studies::compare::review::Judged;
 
-use super::review::Review;
-use super::{overview, phase_table};
-use crate::study::curves::{self, Layout};
-use crate::study::failed_checks::FailedChecks;
-use crate::study::saved_run::SavedRun;
+use super::importance;
+use crate::compare::all_days::review::Review;
+use crate::compare::judged::Judged;
+use crate::findings::curves::Layout;
+use crate::findings::failed_checks::FailedChecks;
+use crate::findings::has_error;
+use crate::findings::saved_run::SavedRun;
 
 /// Most metrics that get a curve without `--metric`.
 const CURVES_MAX: usize = 3;
 
-pub struct Findings<'a> {
-    pub review: &'a Review,
+pub struct Findings {
+    pub review: Review,
     /// The selected metrics, or else the most important ones that differ.
     pub metrics: Vec<String>,
     pub curves: Curves,
-    pub(super) checks: FailedChecks,
-    pub(super) saved_run: Option<SavedRun>,
+    pub checks: FailedChecks,
+    pub saved_run: Option<SavedRun>,
 }
 
-impl<'a> Findings<'a> {
-    pub fn of(review: &'a Review) -> Findings<'a> {
+impl Findings {
+    pub(super) fn of(review: Review) -> Findings {
         let Judged { plan, found, runs, .. } = review.usual();
         let metrics: Vec<String> = if plan.metrics.is_empty() {
-            overview::leading(plan, found, CURVES_MAX)
+            importance::leading(plan, found, CURVES_MAX)
         } else {
             found.metrics.keys().cloned().collect()
         };
@@ -38,7 +38,7 @@ impl<'a> Findings<'a> {
                 plan.metrics.iter().map(|metric| metric.name.clone()).collect()
             } else if metrics.is_empty() {
                 // If nothing differs, a flat curve is the answer.
-                Vec::from_iter(overview::first_main(plan, found))
+                Vec::from_iter(importance::first_main(plan, found))
             } else {
                 metrics.clone()
             };
@@ -49,70 +49,41 @@ impl<'a> Findings<'a> {
             curves.caveats = review.caveats().sentences();
         }
         let saved_run = if review.is_stopped() { None } else { SavedRun::of(&plan.candidates) };
-        Findings { review, metrics, curves, checks: FailedChecks::of(found.labels.clone(), runs), saved_run }
+        let checks = FailedChecks::of(found.labels.clone(), runs);
+        Findings { review, metrics, curves, checks, saved_run }
     }
 
     /// Returns the sentences on a saved run, if the scenario is one.
-    pub(super) fn cures(&self) -> Vec<String> {
+    pub fn cures(&self) -> Vec<String> {
         let Judged { found, runs, .. } = self.review.usual();
         self.saved_run.iter().flat_map(|run| run.cures(found.baseline, runs)).collect()
     }
 
     /// Returns the reason to doubt a cure.
-    pub(super) fn doubt(&self) -> Option<String> {
+    pub fn doubt(&self) -> Option<String> {
         let Judged { found, runs, .. } = self.review.usual();
         self.saved_run.as_ref()?.doubt(found.baseline, runs)
     }
 
-    /// Returns the sentences that answer the comparison.
-    pub(super) fn answer(&self) -> Vec<String> {
-        let Judged { plan, found, .. } = self.review.usual();
-        let mut sentences = self.cures();
-        if let Some(answer) = self.review.answer() {
-            sentences.push(answer);
-        } else if !plan.metrics.is_empty() {
-            // The conclusions end with the recommendation, and then the gates.
-            let start = found.conclusions.len().saturating_sub(found.passages.len().max(1));
-            sentences.extend_from_slice(&found.conclusions[start..]);
-        } else if sentences.is_empty() && self.curves.all.is_empty() {
-            sentences.push(match phase_table::table(found) {
-                Some(table) => phase_table::trade_off(&table),
-                None if self.metrics.is_empty() => found
-                    .few_seeds_note()
-                    .unwrap_or("no metric differs clearly between the candidates".into()),
-                None => format!("the candidates differ in {}", self.metrics.join(", ")),
-            });
-        }
-        if plan.metrics.is_empty() {
-            sentences.extend(self.curves.all.iter().map(|curve| curve.headline.clone()));
-        }
-        if !self.review.has_bad_days() && (!plan.metrics.is_empty() || phase_table::table(found).is_none()) {
-            sentences.extend(self.review.usual().hidden_losses());
-        }
-        sentences.extend(self.review.as_written(&self.checks.sentences("candidates")));
+    /// Returns all reasons to doubt the findings.
+    pub fn caveats(&self) -> Vec<String> {
+        let mut sentences = self.review.caveats().sentences();
+        sentences.extend(self.review.coverage.iter().flat_map(|own| own.caveats.clone()));
         sentences
     }
 
-    /// Returns the sentences of the page, the answer first.
-    #[cfg(feature = "reports")]
-    pub fn conclusions(&self) -> Vec<String> {
-        let Judged { plan, found, .. } = self.review.usual();
-        let answer = self.answer();
-        let mut others = self.review.conclusions();
-        if plan.metrics.is_empty() && phase_table::table(found).is_some() {
-            others = found.warnings();
-        }
-        others.retain(|sentence| !answer.contains(sentence));
-        others.extend((!self.review.has_bad_days()).then(|| super::review::NO_BAD_DAYS.into()));
-        answer.into_iter().chain(self.doubt().map(|doubt| format!("Caveat: {doubt}"))).chain(others).collect()
-    }
-
-    pub(super) fn add_to(&self, document: &mut Value) {
-        document["curves"] = curves::to_json(&self.curves);
-        document["failed_checks"] = self.checks.to_json();
-        if let Some(run) = &self.saved_run {
-            document["saved_run"] = run.to_json(Some(self.review.usual().found.baseline));
-            document["saved_run"]["conclusions"] = self.cures().into_iter().chain(self.doubt()).collect();
+    /// Returns false if an error has ended a run, a candidate fails a gate on any day, or a day is skipped. Without gates,
+    /// returns false also if a result as written is unexpected or no candidate meets the bounds.
+    pub fn is_as_expected(&self) -> bool {
+        let Review { days, .. } = &self.review;
+        let found = &self.review.usual().found;
+        if days.iter().any(|day| has_error(&day.runs)) {
+            false
+        } else if found.passages.is_empty() {
+            found.is_as_expected() && !found.breaks_bounds()
+        } else {
+            self.review.skipped().is_empty()
+                && days.iter().flat_map(|day| &day.found.passages).all(|gate| gate.passes)
         }
     }
 }
