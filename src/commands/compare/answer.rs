@@ -48,6 +48,6 @@ pub fn page_conclusions(findings: &Findings) -> Vec<String> {
         others = found.warnings();
     }
     others.retain(|sentence| !answer.contains(sentence));
-    others.extend((!findings.review.has_bad_days()).then(|| super::judged::NO_BAD_DAYS.into()));
+    others.extend((!findings.review.has_bad_days()).then(|| NO_BAD_DAYS.into()));
     answer.into_iter().chain(findings.doubt().map(|doubt| format!("Caveat: {doubt}"))).chain(others).collect()
 }

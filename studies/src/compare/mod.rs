@@ -3,12 +3,12 @@
 //! Each source of randomness has its own stream, so every candidate gets the same arrivals, service times, latencies
 //! and faults, and shared noise cancels (common random numbers).
 //!
-//! [`study`] takes a request and returns the findings. [`mod@file`] reads comparison files, `grid` builds the candidates
-//! and `validate_metrics` validates metric names. A
-//! campaign executes the runs. `analyze` analyzes them, `summary` summarizes the results and `gate` checks regression
-//! limits, with `safety_gate` and `service_gate`. `undone` keeps unfinished work from winning, and `hidden` names the
-//! losses that a total hides. `ranges` repeats a comparison across the unknown numbers, which leaves `reservations` about
-//! its `answers`. `judged` holds the result of one day, and `all_days` searches the bad ones.
+//! [`study`] takes a request and returns the findings. [`mod@file`] reads comparison files, `grid` builds the
+//! candidates and `validate_metrics` validates metric names. A campaign executes the runs. `analyze` analyzes them,
+//! `summary` summarizes the results and `gate` checks regression limits, with `safety_gate` and `service_gate`.
+//! `undone` keeps unfinished work from winning, and `hidden` names the losses that a total hides. `ranges` repeats a
+//! comparison across the unknown numbers, which leaves `reservations` about its `answers`. `judged` holds the result of
+//! one day, and `all_days` searches the bad ones.
 
 pub mod all_days;
 mod analyze;
