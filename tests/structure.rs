@@ -26,7 +26,7 @@ fn crates_depend_one_way() {
         ),
         ("programs", &["files", "models", "checks", "sim-core", "supervisor"]),
         ("bugs", &["files", "output", "models", "checks", "sim-core", "programs", "servers", "scenarios"]),
-        ("studies", &["output", "models", "checks", "sim-core", "scenarios"]),
+        ("studies", &["output", "models", "checks", "sim-core", "scenarios", "reports"]),
         ("reports", &["checks", "output", "sim-core", "squall-player"]),
         ("squall-tokio", &["bugs", "checks", "disk", "models", "scenarios", "sim-core", "transport"]),
         ("reports/player", &[]),

@@ -164,7 +164,8 @@ impl Advised {
     fn on(text: &str) -> Advised {
         let requirements = Requirements::parse(text, "test", &[]).unwrap_or_else(|reason| panic!("{reason}"));
         let study = Study::of(requirements, 1..2).unwrap_or_else(|reason| panic!("{reason}"));
-        let Findings { study, advice, runs, .. } = study.run(&mut Campaign::new(1, &(), &AtomicBool::new(false)));
+        let Findings { study, advice, runs, .. } =
+            study.run(&mut Campaign::new(1, &(), &AtomicBool::new(false)));
         Advised(study, advice, runs)
     }
 

@@ -2,3 +2,4 @@
 
 mod advise;
 mod pairing;
+mod requests;
