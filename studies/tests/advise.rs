@@ -209,7 +209,7 @@ fn latency_excludes_the_failover_and_the_second_reading_can_reject_a_choice() {
     assert!(found.of("Raft, 3 nodes").latency_ms[1].is_some_and(|ms| (3.0..4.0).contains(&ms)));
     assert_eq!(found.choice(), Some("synchronous standby and witness, 2 nodes"));
 
-    let Advised(study, advice, runs) = found;
+    let Advised(study, advice, worlds) = found;
     let key = RunKey { seed: 1, candidate: advice.choice.expect("a choice") };
     for (reading, value) in
         [("audit_outage_ms", 31e3), ("audit_lost_writes", 1.0), ("audit_consistency", 1.0)]
