@@ -18,7 +18,7 @@ impl Scenario {
         scenarios::format::schema::Scenario::parse(text, origin).map(Scenario).map_err(Error::of)
     }
 
-    /// Changes one setting, as `--set` does: `network.link.loss=1%`, or just `loss=1%`. A change removes `shows`.
+    /// Changes one setting, as `--set` does: `network.link.loss=1%`, or just `loss=1%`. A change removes `demonstrates`.
     ///
     /// # Errors
     /// The path or the value is invalid. The scenario then stays as it was.

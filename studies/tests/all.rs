@@ -3,3 +3,4 @@
 mod advise;
 mod aliases;
 mod pairing;
+mod requests;

@@ -6,6 +6,7 @@
 pub mod explain;
 pub mod field_paths;
 mod glossary;
+pub mod main_metrics;
 mod mentions;
 pub mod short_names;
 #[cfg(test)]

@@ -1,0 +1,91 @@
+//! The findings of a sweep, which its text, its JSON document and its page share.
+
+use reports::data::curve::{Curves, Spacing};
+use scenarios::campaigns::RunTable;
+use scenarios::campaigns::caveat_tally::CaveatTally;
+
+use super::onsets::Thresholds;
+use super::{Plan, Sweep};
+use crate::findings::curves::Layout;
+use crate::findings::failed_checks::FailedChecks;
+use crate::findings::has_error;
+use crate::findings::saved_run::SavedRun;
+use crate::options::parameter::Values;
+use crate::varied::caveats;
+
+pub struct Findings {
+    /// The plan, with the points that a search has added.
+    pub plan: Plan,
+    pub result: Sweep,
+    pub runs: RunTable,
+    pub metrics: Vec<String>,
+    pub curves: Curves,
+    pub caveats: CaveatTally,
+    pub checks: FailedChecks,
+    pub thresholds: Option<Thresholds>,
+    pub(super) saved_run: Option<SavedRun>,
+}
+
+impl Findings {
+    /// Returns the findings in the runs of all shards.
+    pub fn of_shards(plan: Plan, runs: RunTable) -> Findings {
+        let result = plan.judge(&runs);
+        Findings::new(plan, result, runs, None)
+    }
+
+    pub(super) fn new(plan: Plan, result: Sweep, runs: RunTable, thresholds: Option<Thresholds>) -> Findings {
+        let metrics = plan.listed_metrics(&runs);
+        let caveats = caveats::of_study(&plan.candidates, &metrics, &runs);
+        let mut curves = Curves::default();
+        if let Some(mut layout) = Layout::of(&plan.candidates) {
+            let on_axis = plan.parameters.iter().find(|parameter| parameter.path == layout.path);
+            if let Some(Values::Range(range)) =
+                on_axis.map(|own| &own.values).filter(|_| layout.spacing != Spacing::Names)
+            {
+                layout.spacing = if range.log { Spacing::Log } else { Spacing::Linear };
+            }
+            curves = layout
+                .curves(&metrics, &runs, &|point, metric| result.points[point].metrics.get(metric).copied());
+            curves.caveats = caveats.sentences();
+            let onsets = thresholds.iter().flat_map(|found| &found.onsets);
+            curves.brackets = onsets
+                .filter_map(|own| Some([own.passes?, own.fails?].map(|point| layout.levels[point].x)))
+                .collect();
+        }
+        if let Some([sentence]) = thresholds.as_ref().map(|found| found.sentences(&plan)).as_deref()
+            && let Some(first) = curves.all.first_mut().filter(|_| plan.spec.objective.is_none())
+        {
+            first.headline.clone_from(sentence);
+        }
+        let checks = FailedChecks::of(plan.candidates.iter().map(|own| own.label.clone()).collect(), &runs);
+        let saved_run = if result.stopped { None } else { SavedRun::of(&plan.candidates) };
+        Findings { plan, result, runs, metrics, curves, caveats, checks, thresholds, saved_run }
+    }
+
+    /// Returns the conclusions, the answer first.
+    pub fn conclusions(&self) -> Vec<String> {
+        let mut sentences: Vec<String> =
+            self.thresholds.iter().flat_map(|found| found.sentences(&self.plan)).collect();
+        if self.result.stopped {
+            return sentences;
+        }
+        let has_best = self.plan.spec.objective.is_some() && !self.result.conclusions.is_empty();
+        let (best, others) = self.result.conclusions.split_at(usize::from(has_best));
+        sentences.extend_from_slice(best);
+        sentences.extend(self.curves.all.iter().map(|curve| curve.headline.clone()));
+        sentences.dedup();
+        sentences.extend(self.checks.sentences("points"));
+        sentences.extend(self.checks.bound("point"));
+        sentences.extend(self.saved_run.iter().map(SavedRun::sentence));
+        sentences.extend_from_slice(others);
+        sentences
+    }
+
+    /// Returns false if an error has ended a run, no point meets the bounds, or the best point has unexpected results.
+    pub fn is_as_expected(&self) -> bool {
+        let Findings { plan, result, runs, .. } = self;
+        !has_error(runs)
+            && !result.is_infeasible(plan)
+            && result.best.is_none_or(|best| result.points[best].unexpected == 0)
+    }
+}
