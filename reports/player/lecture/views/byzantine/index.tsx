@@ -45,7 +45,8 @@ function settingsOf({ path, replicas, replicas_min, quorum, replies, liars }: Si
     count('Replicas', 'replicas', replicas, Math.max(REPLICAS_MIN, replicas_min), REPLICAS_MAX),
     count('Quorum', 'quorum', quorum, 2, replicas),
   ];
-  if (liars.some(({ behavior }) => behavior === 'WrongAnswers')) settings.push(count('Replies', 'replies', replies, 1, replicas));
+  if (liars.some(({ behavior }) => behavior === 'WrongAnswers'))
+    settings.push(count('Replies', 'replies', replies, 1, replicas));
   if (liars.length === 0) return settings;
   const list = (chosen?: string) =>
     `[${liars.map(({ replica, behavior }) => `(replica: ${replica}, behavior: ${chosen ?? behavior})`).join(', ')}]`;
