@@ -1,6 +1,11 @@
 // Generated from the Rust types. Do not edit; run `SQUALL_UPDATE_GOLDEN=1 cargo test --workspace --lib typescript`.
 
 /**
+ * A Byzantine behaviour. In all other respects, the replica follows the protocol.
+ */
+export type ByzantineBehavior = "Silence" | "WrongAnswers" | "Equivocation";
+
+/**
  * The messages that a replica holds for one sequence number.
  */
 export type Certificate = { sequence: number,
@@ -29,11 +34,6 @@ replica: number,
  * The way in which the replica misbehaves.
  */
 behavior: ByzantineBehavior, };
-
-/**
- * A Byzantine behaviour. In all other respects, the replica follows the protocol.
- */
-export type ByzantineBehavior = "Silence" | "WrongAnswers" | "Equivocation";
 
 /**
  * A request of the client, with the replies so far.
