@@ -72,7 +72,11 @@ fn two_changes_suffice_for_a_stale_read_that_no_seed_shows() {
     let bug = &found.bugs[0];
     assert_eq!(bug.check, "linearizable");
     let scenario = &bug.capsule.loaded.scenario;
-    assert_eq!(scenario.changes.len() + scenario.faults.len(), 2, "what was changed stands in the capsule");
+    assert_eq!(
+        scenario.interventions.len() + scenario.faults.len(),
+        2,
+        "what was changed stands in the capsule"
+    );
     let again = run(&bug.capsule.loaded, bug.capsule.seed, &RunOptions::default());
     assert!(again.checks.iter().any(|check| check.name == bug.check && check.verdict.is_fail()));
 }

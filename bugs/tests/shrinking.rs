@@ -233,7 +233,9 @@ fn lost_messages_are_named_one_by_one() {
     let scenario = &small.capsule.loaded.scenario;
     assert_eq!(scenario.network.link.loss.get(), 0.0, "{}", small.capsule.to_text());
     let is_drop = |change: &Change| matches!(change, Change::Drop { .. });
-    assert!(small.after.messages == scenario.changes.iter().filter(|change| is_drop(change)).count() as u64);
+    assert!(
+        small.after.messages == scenario.interventions.iter().filter(|change| is_drop(change)).count() as u64
+    );
 }
 
 #[test]

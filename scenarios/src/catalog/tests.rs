@@ -1,7 +1,6 @@
 //! Tests of the catalogue's name lists and explanations.
 
-use sim_core::Describe as _;
-use sim_core::faults::{Fault, FaultKind};
+use sim_core::faults::FaultKind;
 
 use super::{Kind, explain, list};
 

@@ -5,7 +5,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use sim_core::faults::Fault;
-use sim_core::{Describe as _, LinkConfig, Ratio, Target};
+use sim_core::{LinkConfig, Ratio, Target};
 
 use crate::format::schema::{NetworkSpec, Scenario, plain_link};
 use crate::format::unsupported_calls::unsupported;

@@ -137,7 +137,7 @@ fn explain(test: &Test, loaded: &ValidScenario, seed: u64) -> Result<String, Str
         return Ok(lines.join("\n"));
     };
     // The shrunk run ends just after its failure. A trial has passed only once its clients have returned.
-    small.capsule.loaded.scenario.run.settle = loaded.scenario.run.schedule().end_at;
+    small.capsule.loaded.scenario.run.recovery = loaded.scenario.run.schedule().end_at;
     let (capsule, failed) = (&small.capsule, small.outcome.checks.last().expect("a panic is the last check"));
     let (least, needs_power_loss) = power::reduce(test, capsule)?;
     let story = narrate(

@@ -98,13 +98,16 @@ fn the_examples_in_the_book_are_valid() {
 fn text_stays_text() {
     for text in ["no", "1e3", "1:30", "010", "1.10", "150ms", "2026-01-01", "None", "a#b (c)"] {
         let loaded = parse(&format!("description: {text}\n{YAML}"), &[]).expect(text);
-        assert_eq!(loaded.scenario.about, text);
+        assert_eq!(loaded.scenario.description, text);
     }
     for text in ["null", "~", "", "yes", "a: b # c", " \"\\\n\t", "[x]", "*a", "<<", "é𝄞\u{85}\u{2028}"] {
         let ron = RON.replacen('(', &format!("(description: {text:?}, tags: [{text:?}],"), 1);
         for notation in [Notation::Yaml, Notation::Json] {
             let loaded = parse(&converted(&ron, notation), &[]).expect(text);
-            assert_eq!((loaded.scenario.about.as_str(), loaded.scenario.tags[0].as_str()), (text, text));
+            assert_eq!(
+                (loaded.scenario.description.as_str(), loaded.scenario.tags[0].as_str()),
+                (text, text)
+            );
             assert_eq!(hash(&loaded.text, &[]), loaded.hash);
         }
     }
