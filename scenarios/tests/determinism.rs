@@ -3,8 +3,9 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use models::interface::{Cluster, Model};
+use scenarios::format::schema::ModelSpec;
 use scenarios::resolve::load;
-use scenarios::runner::determinism::check_model;
+use scenarios::runner::determinism::check;
 use serde::{Deserialize, Serialize};
 use sim_core::{Context, Describe, Node, NodeGroup, Peer, Reply, Request, SimDuration};
 
@@ -60,9 +61,11 @@ impl Model for Leaky {
 #[test]
 fn a_leak_from_run_to_run_is_caught_and_named() {
     let overrides = ["cluster.nodes=3".to_string(), "faults=[]".to_string()];
-    let loaded = load("solo/restart", &overrides).expect("a scenario");
-    check_model(&loaded, &Leaky { leaks: false }, 1).expect("a deterministic model");
-    let found = check_model(&loaded, &Leaky { leaks: true }, 1).expect_err("a leak");
+    let mut loaded = load("solo/restart", &overrides).expect("a scenario");
+    loaded.scenario.model = ModelSpec::new(Leaky { leaks: false });
+    check(&loaded, 1).expect("a deterministic model");
+    loaded.scenario.model = ModelSpec::new(Leaky { leaks: true });
+    let found = check(&loaded, 1).expect_err("a leak");
     let second = found.second.as_deref().unwrap_or_default();
     // The first differing event is n2's third message. The report names its receiver, sender and content.
     assert!(second.contains("n0 gets a message: 1001 from n2"), "{found}");

@@ -12,12 +12,12 @@ use std::sync::atomic::AtomicBool;
 use scenarios::format::schema::Scenario;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::caveats::FaultNames;
-use scenarios::runner::driver::{drive_until_panic, named_trace};
+use scenarios::runner::driver::named_trace;
 use scenarios::runner::failure_predicate::FailureOracle;
 use scenarios::runner::parallel::par_filter;
 use scenarios::runner::replay::lines;
 use scenarios::runner::verdicts::CheckResult;
-use scenarios::runner::{Outcome, attempt};
+use scenarios::runner::{Outcome, attempt, Panics, RunRequest};
 use sim_core::engine::nodes::any_node::AnyNode;
 use sim_core::engine::observer::SimEvent;
 use sim_core::faults::intervention::{Change, Entity};
@@ -261,13 +261,13 @@ fn first_missing(story: &[TraceLine], other: &Scenario, seed: u64) -> Option<Tra
     // different time.
     let relevant = story.iter().filter(|line| matches!(line.what, "message" | "status" | "mark" | "drop"));
     let mut missing: Vec<&TraceLine> = relevant.collect();
-    let model = other.model.get();
     let mut trace = named_trace(other, Time::ZERO, |line: TraceLine| {
         if let Some(index) = missing.iter().position(|sought| event(sought) == event(&line)) {
             missing.remove(index);
         }
     });
-    drive_until_panic(other, model, seed, Time::NEVER, Some(&mut trace));
+    let other = ValidScenario::bare(other.clone());
+    RunRequest::new(&other, seed).panics(Panics::Record).observer(&mut trace).record();
     missing.first().copied().cloned()
 }
 
@@ -333,10 +333,10 @@ fn first_divergence(
 
 /// Returns a run's trace lines up to `until`, except those that inject a fault or scheduled change named `kind`.
 fn lines_without(kind: &str, loaded: &ValidScenario, seed: u64, until: Time) -> Vec<TraceLine> {
-    let (scenario, model) = (&loaded.scenario, loaded.scenario.model.get());
     let (mut lines, mut injected) = (Vec::new(), InjectedKinds(Vec::new()));
-    let trace = named_trace(scenario, Time::ZERO, |line: TraceLine| lines.push(line));
-    drive_until_panic(scenario, model, seed, until, Some(&mut (trace, &mut injected)));
+    let trace = named_trace(&loaded.scenario, Time::ZERO, |line: TraceLine| lines.push(line));
+    let request = RunRequest::new(loaded, seed).until(until).panics(Panics::Record);
+    request.observer(&mut (trace, &mut injected)).record();
     // Each injection has one `fault` line.
     let mut kinds = injected.0.iter();
     lines.retain(|line| line.what != "fault" || kinds.next().is_none_or(|own| own != kind));

@@ -9,7 +9,7 @@ use scenarios::format::schema::{CheckSpec, Scenario, Stop};
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::knobs::Knobs;
 use scenarios::runner::verdicts::program::ignorable;
-use scenarios::runner::{Outcome, attempt_outlined, panics};
+use scenarios::runner::{Outcome, panics, RunRequest};
 use sim_core::env::fingerprint::content_hash;
 use sim_core::{Peer, SimDuration};
 
@@ -87,7 +87,7 @@ impl<'a> Hunter<'a> {
         }
         let mut watcher = Watcher::new(&base, SimDuration::ZERO, &[]);
         watcher.survey = Some(Survey::new(&base, seed));
-        let first = attempt_outlined(&ValidScenario::bare(base.clone()), seed, &mut watcher);
+        let first = RunRequest::new(&ValidScenario::bare(base.clone()), seed).outliner(&mut watcher).attempt();
         base.run.limits.events = base.run.limits.events.or_else(|| event_limit(&base, &first));
         let mut aims = Aims::default();
         aims.observe(&watcher);

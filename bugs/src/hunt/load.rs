@@ -3,9 +3,9 @@
 //! Most bugs need few operations, and some need many. So the size of a run is random, and each doubling of the size
 //! gets the same share of CPU time, up to the scenario's own size.
 
+use scenarios::runner::{RunRequest};
 use scenarios::format::schema::{CheckSpec, Scenario};
 use scenarios::format::validated::ValidScenario;
-use scenarios::runner::attempt_outlined;
 use sim_core::clients::ClientConfig;
 use sim_core::faults::{PlannedFault, Trigger};
 use sim_core::records::Record;
@@ -60,7 +60,7 @@ impl LoadCutter {
         let idle = if has_own_load {
             first.events
         } else {
-            attempt_outlined(&ValidScenario::bare(idle), seed, &mut watcher).record.events
+            RunRequest::new(&ValidScenario::bare(idle), seed).outliner(&mut watcher).attempt().record.events
         };
         let firsts = watcher
             .events

@@ -8,9 +8,10 @@ use scenarios::format::capsule::Capsule;
 use scenarios::format::schema::{Expect, Scenario};
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::deadlines::count_from_last_fault;
+use scenarios::runner::interrupt::SHARED_PULSE;
 use scenarios::runner::failure_predicate::{failure_title, validation_error};
 use scenarios::runner::runtime::warmed;
-use scenarios::runner::{CheckResult, Outcome, interrupt, panics};
+use scenarios::runner::{CheckResult, Outcome, panics, RunRequest};
 use sim_core::faults::PlannedFault;
 use sim_core::faults::intervention::Change;
 use sim_core::{Ratio, SimDuration};
@@ -77,7 +78,7 @@ impl Trial {
 
     /// Runs the trial. Returns an error if its scenario is invalid.
     pub(super) fn run(&self) -> Result<Outcome, String> {
-        Ok(interrupt::attempt(&self.loaded()?, self.seed, None))
+        Ok(self.request(&self.loaded()?).attempt())
     }
 
     /// Like `run`, with deadlines that allow for the added faults.
@@ -92,7 +93,7 @@ impl Trial {
         let (outcome, mut watcher) = warmed(&self.scenario, &mut || {
             let mut watcher = Watcher::new(&self.scenario, self.repeats, groups);
             watcher.survey = is_surveyed.then(|| Survey::new(&self.scenario, self.seed));
-            (interrupt::attempt(&loaded, self.seed, Some(&mut watcher)), watcher)
+            (self.request(&loaded).outliner(&mut watcher).attempt(), watcher)
         });
         watcher.survey.iter_mut().for_each(|survey| survey.finish(&outcome.record));
         Ok((without_bulk(self.allow_for_faults(outcome)), watcher))
@@ -104,10 +105,14 @@ impl Trial {
         loaded.scenario.checks.clear();
         let (outcome, mut survey) = warmed(&self.scenario, &mut || {
             let mut survey = Survey::new(&self.scenario, self.seed);
-            (interrupt::attempt(&loaded, self.seed, Some(&mut survey)), survey)
+            (self.request(&loaded).outliner(&mut survey).attempt(), survey)
         });
         survey.finish(&outcome.record);
         Ok(survey)
+    }
+
+    fn request<'a>(&self, loaded: &'a ValidScenario) -> RunRequest<'a> {
+        RunRequest::new(loaded, self.seed).pulse(&SHARED_PULSE)
     }
 
     fn allow_for_faults(&self, mut outcome: Outcome) -> Outcome {

@@ -1,7 +1,8 @@
 //! Shrinks the order of async tasks to the few delays that a failure needs.
 
+use scenarios::runner::{Panics, RunRequest};
 use scenarios::format::schema::Scenario;
-use scenarios::runner::driver::drive_until_panic;
+use scenarios::format::validated::ValidScenario;
 use scenarios::runner::failure_predicate::FailureOracle;
 use scenarios::runner::runtime::DelayLog;
 use sim_core::nodes::tasks::TaskDelay;
@@ -26,7 +27,8 @@ pub(super) fn no_delays(judge: &FailureOracle<'_>, scenario: &Scenario) -> Optio
 pub(super) fn fewer_delays(judge: &FailureOracle<'_>, scenario: &Scenario) -> Option<Scenario> {
     scenario.model.runtime()?;
     let mut log = DelayLog::default();
-    drive_until_panic(scenario, scenario.model.get(), judge.seed, Time::NEVER, Some(&mut log));
+    let loaded = ValidScenario::bare(scenario.clone());
+    RunRequest::new(&loaded, judge.seed).panics(Panics::Record).observer(&mut log).record();
     let fails = |delays: &[TaskDelay]| judge.fails(&with_delays(scenario, delays));
     let mut delays = ddmin(log.0, judge.run_budget(CHUNKS_MAX), &fails);
     for index in 0..delays.len().min(CHUNKS_MAX as usize) {

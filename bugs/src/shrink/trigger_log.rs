@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::sync::atomic::Ordering;
 
+use scenarios::runner::{RunRequest};
 use scenarios::format::schema::Scenario;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::failure_predicate::FailureOracle;
-use scenarios::runner::run_observed;
 use sim_core::engine::nodes::any_node::AnyNode;
 use sim_core::engine::nodes::dispatch::{EngineNode, NodeInput};
 use sim_core::engine::observer::{SimEvent, Step};
@@ -27,7 +27,7 @@ pub(super) fn trigger_events(
 ) -> (Vec<Occurrence>, Record) {
     judge.runs.fetch_add(1, Ordering::Relaxed);
     let mut log = TriggerLog::default();
-    let outcome = run_observed(&ValidScenario::bare(scenario.clone()), seed, &mut log);
+    let outcome = RunRequest::new(&ValidScenario::bare(scenario.clone()), seed).observer(&mut log).attempt();
     (log.events, outcome.record)
 }
 

@@ -33,7 +33,7 @@ use crate::format::error::ScenarioError;
 use crate::format::escape::panic_message;
 use crate::format::limits::ProgressHandle;
 use crate::format::validated::ValidScenario;
-use crate::runner::{Outcome, RunOptions, run_for_summary, run_with_pulse};
+use crate::runner::{Outcome, RunRequest};
 use folder::Folder;
 use log::Log;
 use manifest::RunManifest;
@@ -143,10 +143,8 @@ impl<'a> Campaign<'a> {
         seeds: &Seeds,
     ) -> Vec<(RunKey, T)> {
         self.run_by(scenarios, seeds, &|loaded, seed, pulse| {
-            if T::READS_VALUES {
-                return run_with_pulse(loaded, seed, &RunOptions::default(), pulse);
-            }
-            run_for_summary(loaded, seed, pulse).0
+            let request = RunRequest::new(loaded, seed).pulse(pulse);
+            if T::READS_VALUES { request.outcome() } else { request.summary_only().outcome() }
         })
     }
 

@@ -7,9 +7,10 @@ use checks::verdict::Verdict;
 use indexmap::IndexMap;
 use serde::Serialize;
 
+use crate::runner::{RunRequest};
 use crate::format::schema::Scenario;
 use crate::format::validated::ValidScenario;
-use crate::runner::interrupt;
+use crate::runner::interrupt::SHARED_PULSE;
 use crate::runner::parallel::{par_map, with_jobs};
 use crate::runner::replay::command;
 use crate::runner::verdicts::program::ignorable;
@@ -56,8 +57,10 @@ pub(super) fn behind<'a>(
         let Ok(patient) = loaded.with(std::slice::from_ref(&line)) else { break };
         let overrides = [&loaded.overrides[..], &[line]].concat();
         let repeat = |(seed, _): &(u64, _)| {
-            let outcome =
-                (!stop.load(Ordering::Relaxed)).then(|| interrupt::attempt(&patient, *seed, None))?;
+            if stop.load(Ordering::Relaxed) {
+                return None;
+            }
+            let outcome = RunRequest::new(&patient, *seed).pulse(&SHARED_PULSE).attempt();
             Some((*seed, outcome.checks, names(&outcome.record.marks)))
         };
         let results = with_jobs(jobs, || par_map(&runs, repeat));

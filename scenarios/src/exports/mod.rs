@@ -26,11 +26,10 @@ use sim_core::observers::trace::TraceLine;
 use sim_core::records::Record;
 use sim_core::{Entry, SimDuration, Time};
 
+use crate::runner::{RunRequest};
 use crate::format::limits;
 use crate::format::validated::ValidScenario;
-use crate::runner::driver::{drive, drive_until_panic};
 use crate::runner::replay::for_each_line;
-use crate::runner::{reports_panics, with_scenario_id};
 
 pub use columns::{ColumnNames, snake_case};
 pub use curves::{INTERVALS_MAX, min_step};
@@ -202,9 +201,7 @@ impl Run<'_> {
 
     /// Runs to the end of the window, without a trace.
     fn record(&self) -> Record {
-        let scenario = &self.loaded.scenario;
-        let drive = if reports_panics(self.loaded) { drive_until_panic } else { drive };
-        with_scenario_id(self.loaded, drive(scenario, scenario.model.get(), self.seed, self.until, None))
+        RunRequest::new(self.loaded, self.seed).until(self.until).record()
     }
 
     /// Runs to the end of the window, and passes each line in the window to `visit`.

@@ -12,10 +12,9 @@ use crate::format::schema::{CheckSpec, Scenario};
 use crate::format::validated::ValidScenario;
 use crate::format::world_config;
 use crate::runner::deadlines::count_from_last_fault;
-use crate::runner::driver::run_with_message_log;
 use crate::runner::panics::{self, catch};
 use crate::runner::verdicts::CheckResult;
-use crate::runner::{Outcome, attempt};
+use crate::runner::{Outcome, Panics, RunRequest, attempt};
 use crate::syntax::nearest;
 
 /// The failure that a modified scenario must reproduce.
@@ -242,7 +241,12 @@ impl<'a> FailureOracle<'a> {
     /// Runs `scenario` and returns its record, plus the messages that the network dropped or duplicated.
     pub fn run_with_changes(&self, scenario: &Scenario) -> (Record, Vec<Change>) {
         self.runs.fetch_add(1, Ordering::Relaxed);
-        run_with_message_log(scenario, self.seed)
+        let loaded = ValidScenario::bare(scenario.clone());
+        let mut run = RunRequest::new(&loaded, self.seed).panics(Panics::Record).start();
+        run.note_messages();
+        run.advance(Time::NEVER);
+        let changes = run.world().noted_messages();
+        (run.finish(), changes)
     }
 
     /// Returns the history indexes of the operations that demonstrate the failure (its witness).

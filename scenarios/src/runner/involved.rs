@@ -4,8 +4,7 @@ use sim_core::{Involved, Violation};
 
 use crate::format::schema::CheckSpec;
 use crate::format::validated::ValidScenario;
-use crate::runner::Outcome;
-use crate::runner::driver::drive_until_panic;
+use crate::runner::{Outcome, Panics, RunRequest};
 
 /// Repeats a run up to its violation, and returns the nodes and log entries that the invariants report. The result is
 /// empty if no invariant failed.
@@ -21,6 +20,7 @@ pub fn involved(loaded: &ValidScenario, outcome: &Outcome) -> Involved {
     };
     let model = scenario.model.get();
     let mut invariants = model.runnable().erased_invariants(&scenario.cluster.machines());
-    drive_until_panic(scenario, model, record.seed, violation.at, Some(&mut *invariants));
+    let request = RunRequest::new(loaded, record.seed).until(violation.at).panics(Panics::Record);
+    request.observer(&mut *invariants).record();
     invariants.see_involved().unwrap_or_else(|| Involved::from_violation_text(record))
 }

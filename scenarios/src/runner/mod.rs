@@ -1,5 +1,7 @@
 //! Runs one scenario with one seed and evaluates its checks and metrics.
 //!
+//! Every run starts from a [`RunRequest`]. [`run`] and [`attempt`] abbreviate the commonest requests.
+//!
 //! Submodules also replay and record a run, check its determinism, and catch a model's panics.
 
 pub mod caveats;
@@ -27,30 +29,28 @@ pub mod runtime;
 mod truncated_run;
 pub mod verdicts;
 
-use std::sync::Arc;
-
 use checks::metric::unfinished::Measured;
 use checks::metric::{self, Metrics};
 use checks::stats::warm_up::{SteadyState, steady_state};
 use checks::verdict::Verdict;
 use serde_json::{Value, json};
-use sim_core::engine::nodes::any_node::AnyNode;
-use sim_core::engine::observer::DynObserver;
-use sim_core::engine::observer::outline::Outliner;
 use sim_core::faults::intervention::Change;
 use sim_core::records::Abort;
 use sim_core::records::terminology::Roles;
 use sim_core::{Peer, Time};
 
-use crate::format::limits::{self, ProgressHandle};
+use crate::format::limits;
 use crate::format::schema::{CheckSpec, Expect, Scenario};
 use crate::format::validated::{ValidScenario, format_range};
 use caveats::Caveat;
-use panics::{Panic, catch};
+use panics::Panic;
 
 pub use sim_core::records::{Injection, Record};
 
-pub use crate::runner::verdicts::CheckResult;
+pub use driver::request::{Panics, RunRequest};
+pub use driver::running::Run;
+pub use truncated_run::PartialRun;
+pub use verdicts::CheckResult;
 
 /// Options for a single run.
 #[derive(Clone, Copy, Debug, Default)]
@@ -333,141 +333,20 @@ pub(crate) fn sorted(marks: &indexmap::IndexMap<String, u64>) -> indexmap::Index
     marks
 }
 
-/// Runs a scenario once. A panic in the model propagates, unless the scenario came from a capsule. Use [`attempt`] to
-/// catch panics.
+/// Runs a scenario once. A panic in the model propagates, unless the scenario came from a capsule.
 #[must_use]
 pub fn run(loaded: &ValidScenario, seed: u64, options: &RunOptions) -> Outcome {
-    Outcome::of(loaded, record(loaded, seed, None), options)
+    Outcome::of(loaded, RunRequest::new(loaded, seed).record(), options)
 }
 
-/// Runs a scenario once. A panic ends the run and fails the check [`panics::CHECK`](panics::CHECK).
+/// Runs a scenario once. A panic ends the run and fails the check [`panics::CHECK`].
 #[must_use]
 pub fn attempt(loaded: &ValidScenario, seed: u64) -> Outcome {
-    or_panic(loaded, seed, || run(loaded, seed, &RunOptions::default()))
-}
-
-/// Calls `run` and converts a panic into a failed outcome.
-///
-/// After a panic, a second run finds its node and time, so that normal runs need not track them. The outcome is a
-/// failure even if the panic occurred in a check or the second run does not reproduce it.
-fn or_panic(loaded: &ValidScenario, seed: u64, run: impl FnOnce() -> Outcome) -> Outcome {
-    catch(run).unwrap_or_else(|panic| {
-        let record = catch(|| until_panic(loaded, seed)).unwrap_or_default();
-        Outcome::of_panic(loaded, with_scenario_id(loaded, record), &panic)
-    })
-}
-
-fn until_panic(loaded: &ValidScenario, seed: u64) -> Record {
-    driver::drive_until_panic(&loaded.scenario, loaded.scenario.model.get(), seed, Time::NEVER, None)
-}
-
-/// Returns whether to report panics as results. True for capsules, which may have been saved to reproduce a panic.
-pub(crate) fn reports_panics(loaded: &ValidScenario) -> bool {
-    loaded.seed.is_some()
-}
-
-/// Runs a scenario once, reporting progress to other threads through `pulse`.
-#[must_use]
-pub fn run_with_pulse(
-    loaded: &ValidScenario,
-    seed: u64,
-    options: &RunOptions,
-    pulse: &Arc<ProgressHandle>,
-) -> Outcome {
-    Outcome::of(loaded, record(loaded, seed, Some(pulse)), options)
-}
-
-/// The completed portion of a run that was interrupted through its progress handle.
-#[derive(Clone, Debug)]
-pub struct PartialRun {
-    /// The scenario with an event limit that stops at the same event on any machine.
-    pub loaded: ValidScenario,
-    /// Outcome of the run up to the interruption.
-    pub outcome: Outcome,
-}
-
-/// Like [`run_with_pulse`], but also returns the partial run if it was interrupted. The main outcome omits the partial
-/// data, which would differ between machines.
-#[must_use]
-pub fn run_interruptible(
-    loaded: &ValidScenario,
-    seed: u64,
-    options: &RunOptions,
-    pulse: &Arc<ProgressHandle>,
-) -> (Outcome, Option<PartialRun>) {
-    judge_interruptible(loaded, record(loaded, seed, Some(pulse)), options, pulse)
-}
-
-/// Like [`run_interruptible`], for a caller that uses only verdicts and metrics. The history may have stand-ins for
-/// long lists, except in the last read of each key.
-#[must_use]
-pub fn run_for_summary(
-    loaded: &ValidScenario,
-    seed: u64,
-    pulse: &Arc<ProgressHandle>,
-) -> (Outcome, Option<PartialRun>) {
-    let record = record_by(loaded, seed, || driver::run_for_summary(&loaded.scenario, seed, pulse));
-    judge_interruptible(loaded, record, &RunOptions::default(), pulse)
-}
-
-fn judge_interruptible(
-    loaded: &ValidScenario,
-    record: Record,
-    options: &RunOptions,
-    pulse: &ProgressHandle,
-) -> (Outcome, Option<PartialRun>) {
-    let (events, ..) = pulse.read();
-    let Some(part) = truncated_run::truncated(loaded, &record, events) else {
-        return (Outcome::of(loaded, record, options), None);
-    };
-    let mut bare = limits::header_only(&record);
-    (bare.violation, bare.abort) = (record.violation.clone(), record.abort.clone());
-    let outcome = Outcome::of(loaded, bare, options);
-    let reason = limits::interruption_note(&part.scenario, &record, events);
-    let mut ended = Outcome::of(&part, with_scenario_id(&part, limits::as_event_limit(record)), options);
-    for check in ended.checks.iter_mut().filter(|check| check.name == limits::CHECK) {
-        (check.verdict, check.detail) = (Verdict::Unknown(reason.clone()), reason.clone());
-    }
-    ended.caveats = vec![Caveat::Limit { reason }];
-    (outcome, Some(PartialRun { loaded: part, outcome: ended }))
-}
-
-pub(crate) fn record(loaded: &ValidScenario, seed: u64, pulse: Option<&Arc<ProgressHandle>>) -> Record {
-    record_by(loaded, seed, || driver::run_to_end(&loaded.scenario, seed, pulse))
-}
-
-/// Returns the record of the run that `whole` makes.
-fn record_by(loaded: &ValidScenario, seed: u64, whole: impl FnOnce() -> Record) -> Record {
-    if !reports_panics(loaded) {
-        return with_scenario_id(loaded, whole());
-    }
-    let record = catch(whole).unwrap_or_else(|panic| {
-        let record = until_panic(loaded, seed);
-        // Report the panic even if the second run does not repeat it.
-        if Panic::of(&record).is_some() { record } else { panic.end(record, Peer::node(0)) }
-    });
-    with_scenario_id(loaded, record)
+    RunRequest::new(loaded, seed).attempt()
 }
 
 /// Sets the scenario's name and hash in a record.
 pub fn with_scenario_id(loaded: &ValidScenario, mut record: Record) -> Record {
     (record.scenario, record.scenario_hash) = (loaded.name.clone(), loaded.hash.clone());
     record
-}
-
-/// Like [`attempt`], but with an outliner.
-pub fn attempt_outlined(loaded: &ValidScenario, seed: u64, outliner: &mut dyn Outliner) -> Outcome {
-    or_panic(loaded, seed, || {
-        let record = driver::run_outlined(&loaded.scenario, seed, None, outliner);
-        Outcome::of(loaded, with_scenario_id(loaded, record), &RunOptions::default())
-    })
-}
-
-/// Like [`attempt`], but with an observer.
-pub fn run_observed(loaded: &ValidScenario, seed: u64, observer: &mut dyn DynObserver<AnyNode>) -> Outcome {
-    let scenario = &loaded.scenario;
-    or_panic(loaded, seed, || {
-        let record = driver::drive(scenario, scenario.model.get(), seed, Time::NEVER, Some(observer));
-        Outcome::of(loaded, with_scenario_id(loaded, record), &RunOptions::default())
-    })
 }

@@ -18,11 +18,10 @@ use sim_core::{Key, Load, Peer, SimDuration, Time};
 
 use crate::format::schema::CheckSpec;
 use crate::format::validated::ValidScenario;
-use crate::runner::convergence_sampler::ReplicaSampler;
-use crate::runner::driver::{OptionalObserver, drive_to_panic, drive_with_pulse};
+use crate::runner::driver::OptionalObserver;
 use crate::runner::involved::involved;
 use crate::runner::verdicts::CheckResult;
-use crate::runner::{Outcome, PartialRun, RunOptions, judge_interruptible, record_by, run_interruptible};
+use crate::runner::{Outcome, Panics, PartialRun, RunRequest};
 
 pub use sim_core::observers::recording::{Annotations, Recording};
 
@@ -52,9 +51,8 @@ pub fn run_for_player(
     pulse: &Arc<ProgressHandle>,
     observer: OptionalObserver<'_>,
 ) -> (Outcome, Option<PartialRun>, WholeRecording) {
-    let options = &RunOptions::default();
     if loaded.scenario.model.external().is_none() {
-        let (outcome, part) = run_interruptible(loaded, seed, options, pulse);
+        let (outcome, part) = RunRequest::new(loaded, seed).pulse(pulse).outcome_and_part();
         return (outcome, part, WholeRecording::default());
     }
     let inspect: Inspect<'_> = &inspector(loaded);
@@ -63,9 +61,7 @@ pub fn run_for_player(
     let mut recorder = Recorder::new(range, StateSnapshot::default(), inspect);
     recorder.let_run_continue();
     let mut both = (ErasedObserver(recorder.erased()), observer.map(ErasedObserver));
-    let record =
-        record_by(loaded, seed, || drive_with_pulse(&loaded.scenario, seed, Some(pulse), Some(&mut both)));
-    let (outcome, part) = judge_interruptible(loaded, record, options, pulse);
+    let (outcome, part) = RunRequest::new(loaded, seed).pulse(pulse).observer(&mut both).outcome_and_part();
     let whole = finish(recorder, outcome.record.ended, loaded, &outcome);
     (outcome, part, WholeRecording(Some(whole)))
 }
@@ -129,14 +125,17 @@ fn repeat(
     for (node, at) in crashes_before(record, range.from) {
         recorder.keep_last_state(node, Time(at.0.saturating_sub(lead)));
     }
-    let watching = (Some(recorder.erased()), &mut ReplicaSampler::default());
-    let mut scenario = loaded.scenario.clone();
+    let mut repeated = ValidScenario::bare(loaded.scenario.clone());
     // Only a violation needs the invariants again, to end the run at the same event.
     if record.violation.is_none() {
-        scenario.checks.retain(|check| *check != CheckSpec::Invariants);
+        repeated.scenario.checks.retain(|check| *check != CheckSpec::Invariants);
     }
-    let (world, _) = drive_to_panic(&scenario, scenario.model.get(), record.seed, record.ended, watching);
-    finish(recorder, world.now(), loaded, outcome)
+    let request = RunRequest::new(&repeated, record.seed).panics(Panics::Record).without_samples();
+    let mut run = request.observer(recorder.erased()).start();
+    run.advance(record.ended);
+    let ended = run.world().now();
+    drop(run);
+    finish(recorder, ended, loaded, outcome)
 }
 
 fn finish(

@@ -9,10 +9,9 @@ use sim_core::records::Record;
 
 use crate::format::build_id::program;
 use crate::format::escape::{escaped_json, file_argument, panic_message, quoted, visible};
-use crate::format::schema::{AnyModel, Scenario};
 use crate::format::validated::ValidScenario;
-use crate::runner::driver::{OptionalObserver, drive, drive_until_panic, named_trace};
-use crate::runner::{Outcome, RunOptions, reports_panics, with_scenario_id};
+use crate::runner::driver::named_trace;
+use crate::runner::{Outcome, Panics, RunOptions, RunRequest};
 
 /// Output format of a replay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -102,7 +101,8 @@ pub fn follow(loaded: &ValidScenario, seed: u64, visit: &mut dyn FnMut(&TraceLin
 /// Returns a run's trace up to `until`, or up to a panic.
 pub fn lines(loaded: &ValidScenario, seed: u64, until: Time) -> Vec<TraceLine> {
     let mut lines = Vec::new();
-    traced(drive_until_panic, loaded, seed, (Time::ZERO, until), |line| lines.push(line));
+    let mut trace = named_trace(&loaded.scenario, Time::ZERO, |line| lines.push(line));
+    RunRequest::new(loaded, seed).until(until).panics(Panics::Record).observer(&mut trace).record();
     lines
 }
 
@@ -112,31 +112,21 @@ pub fn panic(loaded: &ValidScenario, seed: u64) -> Option<(String, Option<TraceL
     let mut last = None;
     // A run owns all its state, so nothing inconsistent survives the panic.
     let ended = catch_unwind(AssertUnwindSafe(|| {
-        traced(drive, loaded, seed, (Time::ZERO, Time::NEVER), |line| last = Some(line));
+        let mut trace = named_trace(&loaded.scenario, Time::ZERO, |line| last = Some(line));
+        RunRequest::new(loaded, seed).panics(Panics::Propagate).observer(&mut trace).record();
     }));
     ended.err().map(|panic| (panic_message(&*panic), last))
 }
 
-/// Runs a scenario until the end of the window `part`, and calls `visit` with each trace line in the window.
+/// Runs a scenario until the end of a window, and calls `visit` with each trace line in the window.
 pub(crate) fn for_each_line(
-    loaded: &ValidScenario,
-    seed: u64,
-    part: (Time, Time),
-    visit: impl FnMut(TraceLine),
-) -> Record {
-    traced(if reports_panics(loaded) { drive_until_panic } else { drive }, loaded, seed, part, visit)
-}
-
-fn traced(
-    drive: fn(&Scenario, &dyn AnyModel, u64, Time, OptionalObserver<'_>) -> Record,
     loaded: &ValidScenario,
     seed: u64,
     (from, until): (Time, Time),
     visit: impl FnMut(TraceLine),
 ) -> Record {
-    let (scenario, model) = (&loaded.scenario, loaded.scenario.model.get());
-    let mut trace = named_trace(scenario, from, visit);
-    with_scenario_id(loaded, drive(scenario, model, seed, until, Some(&mut trace)))
+    let mut trace = named_trace(&loaded.scenario, from, visit);
+    RunRequest::new(loaded, seed).until(until).observer(&mut trace).record()
 }
 
 /// Number of lines to print from the start and from the end of a long causal chain. More are printed from the end,

@@ -12,7 +12,7 @@ use sim_core::nodes::machine::MachineEvent;
 use sim_core::nodes::tasks::{TaskDelay, TaskEvent};
 use sim_core::{Crash, Observer, Ratio, Violation};
 
-use crate::format::schema::{AnyModel, Scenario};
+use crate::format::schema::Scenario;
 use crate::runner::panics;
 
 /// An observer that lists the delays of tasks.
@@ -20,15 +20,10 @@ use crate::runner::panics;
 pub struct DelayLog(pub Vec<TaskDelay>);
 
 /// Calls `work`, which advances a run from its start, in the surroundings that the model needs.
-pub(super) fn host(
-    (scenario, model): (&Scenario, &dyn AnyModel),
-    seed: u64,
-    is_observed: bool,
-    work: &mut dyn FnMut(),
-) {
+pub(super) fn host(scenario: &Scenario, seed: u64, is_observed: bool, work: &mut dyn FnMut()) {
     #[cfg(feature = "programs")]
     programs::secrets::await_logs(scenario.faults.iter().flat_map(awaited_logs));
-    let Some(runtime) = model.capabilities().runtime else { return work() };
+    let Some(runtime) = scenario.model.runtime() else { return work() };
     // The nodes format their logs only for an observer.
     let is_observed = is_observed || scenario.faults.iter().any(waits_for_log);
     let hosting = Hosting { settings: &scenario.runtime, seed, is_observed, faults: reach(scenario) };

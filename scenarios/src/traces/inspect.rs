@@ -2,12 +2,12 @@
 //!
 //! Each model defines how its nodes are shown ([`models::interface::Model::inspect`]).
 
+use crate::runner::{Panics, RunRequest};
 use std::fmt;
 
 use models::interface::{ObservedAt, StateView};
 use scenarios::format::validated::ValidScenario;
-use scenarios::runner::convergence_sampler::ReplicaSampler;
-use scenarios::runner::driver::{drive_to, names};
+use scenarios::runner::driver::names;
 use serde_json::{Value, json};
 use sim_core::observers::recording::StateSnapshot;
 use sim_core::records::{Injection, ProcessEvent};
@@ -54,7 +54,9 @@ pub struct InspectedNode {
 pub fn inspect(loaded: &ValidScenario, seed: u64, at: Time) -> Inspection {
     let scenario = &loaded.scenario;
     let model = scenario.model.get();
-    let world = drive_to(scenario, model, seed, at, (None, &mut ReplicaSampler::default()));
+    let mut run = RunRequest::new(loaded, seed).panics(Panics::Propagate).without_samples().start();
+    run.advance(at);
+    let world = run.world();
     let names = names(scenario, model);
     let (states, now, events) = (world.states(), world.now(), world.events());
     let nodes = (0..states.len() as u32).map(Peer::node).map(|node| {

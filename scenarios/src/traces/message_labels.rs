@@ -10,8 +10,8 @@ use sim_core::engine::observer::SimEvent;
 use sim_core::observers::trace::{Trace, TraceLine};
 use sim_core::{Fingerprint, Observer, Time, Violation};
 
+use crate::runner::{Panics, RunRequest};
 use crate::format::validated::ValidScenario;
-use crate::runner::driver::drive_until_panic;
 
 /// Prefixes each line in which a message arrives or is lost with the model's label for that kind of message. Skips
 /// labels that differ from the kind's name only in case. Trace lines do not store the kind, so this repeats the run to
@@ -27,7 +27,7 @@ pub fn label_messages(loaded: &ValidScenario, seed: u64, lines: &mut [TraceLine]
     let trace = Trace::new(Vec::new(), from, |line: TraceLine| latest_line.set(line.id));
     let kinds = lines.iter().map(|line| (line.id, None)).collect();
     let mut observers = (trace, Kinds { latest_line: &latest_line, kinds });
-    drive_until_panic(&loaded.scenario, model, seed, until, Some(&mut observers));
+    RunRequest::new(loaded, seed).until(until).panics(Panics::Record).observer(&mut observers).record();
     for line in lines {
         if let Some(label) = observers.1.kinds[&line.id].and_then(|kind| labels.get(kind)) {
             line.text = format!("{label} · {}", line.text);

@@ -17,7 +17,7 @@ use scenarios::format::escape::file_argument;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::objectives::{Objective, objectives};
 use scenarios::runner::replay::{ReplayOptions, TraceFormat, write_trace};
-use scenarios::runner::{Outcome, PartialRun, determinism, run_for_summary};
+use scenarios::runner::{Outcome, PartialRun, determinism, RunRequest};
 use sim_core::SimDuration;
 
 use crate::cli::arguments::ScenarioArgs;
@@ -157,7 +157,7 @@ fn simulate(
         if args.out.is_some() {
             return Observations::for_files(loaded, seed, pulse);
         }
-        let (outcome, part) = run_for_summary(loaded, seed, pulse);
+        let (outcome, part) = RunRequest::new(loaded, seed).pulse(pulse).summary_only().outcome_and_part();
         (outcome, part, Observations::default())
     }))
 }

@@ -21,7 +21,7 @@ use scenarios::format::validated::ValidScenario;
 use scenarios::runner::determinism::{self, Nondeterminism};
 use scenarios::runner::replay::command;
 use scenarios::runner::verdicts::CheckResult;
-use scenarios::runner::{Outcome, RunOptions, run_with_pulse};
+use scenarios::runner::{Outcome, RunRequest};
 use serde_json::{Value, json};
 use sim_core::{Peer, SimDuration};
 
@@ -241,7 +241,7 @@ fn run_seed(loaded: &ValidScenario, seed: u64, wishes: &Wishes<'_>) -> Judged {
     } else {
         let stop = StopConditions { longest: None, stop: None };
         let outcome = run_progress::with_progress(loaded, stop, |pulse| {
-            run_with_pulse(loaded, seed, &RunOptions::default(), pulse)
+            RunRequest::new(loaded, seed).pulse(pulse).outcome()
         });
         let logs =
             if Logs::may_explain(&outcome) { Logs::record(loaded, seed, &[]).1 } else { Logs::default() };

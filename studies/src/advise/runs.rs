@@ -16,7 +16,7 @@ use scenarios::format::limits::{self, ProgressHandle};
 use scenarios::format::schema::{CheckSpec, Scenario};
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::caveats::Caveat;
-use scenarios::runner::{Outcome, RunOptions, driver, run_with_pulse, with_scenario_id};
+use scenarios::runner::{Outcome, RunOptions, RunRequest};
 use sim_core::clients::script::Scripted;
 use sim_core::clients::workload::OperationKind;
 use sim_core::faults::FaultKind;
@@ -158,7 +158,7 @@ fn hours(span: SimDuration) -> f64 {
 
 /// Runs a load test and computes its metrics, excluding the warm-up.
 fn run_load_test(loaded: &ValidScenario, seed: u64, pulse: &Arc<ProgressHandle>, test: LoadTest) -> Outcome {
-    let mut record = with_scenario_id(loaded, driver::run_to_end(&loaded.scenario, seed, Some(pulse)));
+    let mut record = RunRequest::new(loaded, seed).pulse(pulse).record();
     let from = Time::ZERO + START + test.warm_up;
     let entries = &mut record.history.entries;
     let completed = entries
@@ -183,7 +183,7 @@ fn run_load_test(loaded: &ValidScenario, seed: u64, pulse: &Arc<ProgressHandle>,
 
 /// Runs a failure test. Its lost writes are those of its worst failure.
 fn run_failure_test(loaded: &ValidScenario, seed: u64, pulse: &Arc<ProgressHandle>) -> Outcome {
-    let mut outcome = run_with_pulse(loaded, seed, &RunOptions::default(), pulse);
+    let mut outcome = RunRequest::new(loaded, seed).pulse(pulse).outcome();
     if let Some((count, invoked)) = outcome.metrics.get_mut(LOST).zip(anomalies::invocations(&outcome.record))
     {
         let failures = failure_times(&outcome.record);
@@ -208,10 +208,11 @@ fn run_with_final_reads(
     pulse: &Arc<ProgressHandle>,
     spacing: SimDuration,
 ) -> Outcome {
-    let keys = audit::written_keys(&driver::run_to_end(&loaded.scenario, seed, Some(pulse)).history.entries);
+    let keys = audit::written_keys(&RunRequest::new(loaded, seed).pulse(pulse).record().history.entries);
     let scenario = with_final_reads(&loaded.scenario, &keys, spacing);
-    let record = with_scenario_id(loaded, driver::run_to_end(&scenario, seed, Some(pulse)));
-    if limits::reached(&scenario, &record).is_some() {
+    let audited = ValidScenario { scenario, ..loaded.clone() };
+    let record = RunRequest::new(&audited, seed).pulse(pulse).record();
+    if limits::reached(&audited.scenario, &record).is_some() {
         return Outcome::of(loaded, record, &RunOptions { unchecked: true });
     }
     let (all, end): (&[Entry], _) = (&record.history.entries, Time::ZERO + loaded.scenario.run.duration);

@@ -3,8 +3,8 @@
 use std::ops::ControlFlow;
 
 use models::interface::planning::MarkCounts;
+use scenarios::runner::{RunRequest};
 use scenarios::format::validated::ValidScenario;
-use scenarios::runner::run_observed;
 use serde::Serialize;
 use sim_core::engine::nodes::any_node::AnyNode;
 use sim_core::engine::nodes::dispatch::NodeInput;
@@ -53,7 +53,7 @@ pub(super) fn counted(loaded: &ValidScenario, seed: u64, start: Time) -> Vec<Dem
     let scenario = &loaded.scenario;
     let mut counter =
         Inputs { during: start..Time::ZERO + scenario.run.duration, counts: Vec::new(), slowed: Vec::new() };
-    let record = run_observed(loaded, seed, &mut counter).record;
+    let record = RunRequest::new(loaded, seed).observer(&mut counter).attempt().record;
     let groups = scenario.model.get().runnable().erased_groups(&scenario.cluster.machines());
     let processors =
         groups.iter().flat_map(|group| std::iter::repeat_n(&group.processor, group.count as usize));

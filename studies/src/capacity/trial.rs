@@ -10,7 +10,7 @@ use scenarios::format::validated::ValidScenario;
 use scenarios::runner::caveats::Caveat;
 use scenarios::runner::convergence_sampler::early_end::EarlyEnd;
 use scenarios::runner::verdicts::load_interval;
-use scenarios::runner::{Outcome, RunOptions, driver};
+use scenarios::runner::{Outcome, RunOptions, RunRequest};
 use serde::{Deserialize, Serialize};
 use sim_core::records::{Abort, Record};
 use sim_core::{SimDuration, Time};
@@ -158,7 +158,7 @@ impl CapacityPlan<'_> {
         go_on()?;
         let pulse = Arc::new(ProgressHandle::default());
         self.progress.run_began(loaded, &pulse);
-        let record = driver::run_until_decided(&loaded.scenario, seed, Some(&pulse), early_end);
+        let record = RunRequest::new(loaded, seed).pulse(&pulse).early_end(early_end).record();
         go_on()?;
         match limits::reached(&loaded.scenario, &record) {
             None => Ok(record),

@@ -6,8 +6,10 @@ use std::ops::ControlFlow;
 use std::rc::Rc;
 
 use models::interface::exchanges::{Exchanges, Turn};
+use scenarios::runner::{Panics, RunRequest};
 use scenarios::format::schema::Scenario;
-use scenarios::runner::driver::{drive_until_panic, named_trace};
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::driver::named_trace;
 use sim_core::collections::FxIndexMap;
 use sim_core::engine::nodes::any_node::{AnyMessage, AnyNode, AnyTimer};
 use sim_core::engine::nodes::dispatch::{EngineNode, NodeInput};
@@ -104,7 +106,9 @@ impl<'r> Index<'r> {
         let (emitted, exchanges) = (&RefCell::new(Vec::new()), model.capabilities().exchanges);
         let trace = named_trace(scenario, Time(from), |line| emitted.borrow_mut().push(line));
         let mut both = (trace, Capture { index, subject, exchanges, emitted, seen });
-        drive_until_panic(scenario, model, record.seed, until.unwrap_or(Time::NEVER), Some(&mut both));
+        let loaded = ValidScenario::bare(scenario.clone());
+        let request = RunRequest::new(&loaded, record.seed).until(until.unwrap_or(Time::NEVER));
+        request.panics(Panics::Record).observer(&mut both).record();
         both.1.index
     }
 

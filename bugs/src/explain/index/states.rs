@@ -5,8 +5,9 @@ use std::rc::Rc;
 
 use models::interface::StateView;
 use models::interface::exchanges::Wait;
+use scenarios::runner::{Panics, RunRequest};
 use scenarios::format::schema::Scenario;
-use scenarios::runner::driver::drive_to_panic;
+use scenarios::format::validated::ValidScenario;
 use sim_core::engine::nodes::any_node::AnyNode;
 use sim_core::observers::recording::{Field, StateSnapshot};
 use sim_core::{Peer, Time};
@@ -83,10 +84,11 @@ impl Index<'_> {
     /// Repeats the run, and returns the state and the waiting requests of those `nodes` that are up at a time.
     pub fn probe<'p>(&self, subject: &Subject, at: Time, nodes: &[&'p Party]) -> Vec<Probe<'p>> {
         let model = self.scenario.model.get();
-        let (world, _) =
-            drive_to_panic(self.scenario, model, self.record.seed, at, (None, &mut Default::default()));
+        let loaded = ValidScenario::bare(self.scenario.clone());
+        let mut run = RunRequest::new(&loaded, self.record.seed).panics(Panics::Record).without_samples().start();
+        run.advance(at);
         let probe = |node: &&'p Party| {
-            let state = world.states().get(node.id)?;
+            let state = run.world().states().get(node.id)?;
             let waits = model.capabilities().exchanges.map_or_else(Vec::new, |model| model.waits(state));
             Some(Probe { node, state: snapshot(self.scenario, subject, state), waits })
         };

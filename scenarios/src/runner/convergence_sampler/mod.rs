@@ -36,8 +36,14 @@ const EVENTS_PER_OBJECT: u64 = 20;
 /// Samples the nodes' state during a run and accumulates the results for the record.
 #[derive(Default)]
 pub struct ReplicaSampler {
+    /// The end of the run, and time of the final sample.
+    end: Time,
     /// True to compare replicas periodically, and not only at the end.
     is_periodic: bool,
+    /// Time of the latest periodic comparison.
+    compared_at: Time,
+    /// Number of objects in the samples for lost writes.
+    objects: u64,
     /// Remaining times at which to sample for lost writes, latest first.
     loss_times: Vec<Time>,
     convergence: Convergence,
@@ -50,7 +56,7 @@ pub struct ReplicaSampler {
 impl ReplicaSampler {
     /// Creates the sampler for a scenario. It compares replicas only at the end, unless the scenario has an `Agrees`
     /// check.
-    pub(crate) fn of(scenario: &Scenario) -> ReplicaSampler {
+    pub(crate) fn of(scenario: &Scenario, end: Time) -> ReplicaSampler {
         let checks_agreement = scenario.all_checks().any(|check| matches!(check, CheckSpec::Agrees(_)));
         let often = checks_agreement && scenario.model.get().constants().replicated;
         ReplicaSampler {
@@ -58,19 +64,24 @@ impl ReplicaSampler {
             loss_times: loss_sample_times(scenario),
             deadlocks: DeadlockWatch::of(scenario),
             progress: ProgressWatch::of(scenario),
-            ..ReplicaSampler::default()
+            ..ReplicaSampler::only_at(end)
         }
     }
 
-    /// Runs `world` until `end`, pausing to take each scheduled sample.
-    pub(crate) fn drive(&mut self, world: &mut dyn Simulation, end: Time) {
+    /// Creates a sampler that takes only the final sample.
+    pub(crate) fn only_at(end: Time) -> ReplicaSampler {
+        ReplicaSampler { end, ..ReplicaSampler::default() }
+    }
+
+    /// Runs `world` until `until`, pausing to take each scheduled sample. Breaks if the run has ended.
+    pub(crate) fn advance(&mut self, world: &mut dyn Simulation, until: Time) -> ControlFlow<()> {
+        let end = self.end;
         let every = SAMPLE_INTERVAL.max(SimDuration(end.0 / SAMPLES_MAX));
-        let mut comparison = if self.is_periodic { Time::ZERO + every } else { Time::NEVER };
-        let mut objects = 0;
         loop {
+            let comparison = if self.is_periodic { self.compared_at + every } else { Time::NEVER };
             let next = comparison.min(self.loss_times.last().copied().unwrap_or(Time::NEVER)).min(end);
             let progress_at = self.progress.as_ref().map_or(Time::NEVER, ProgressWatch::next);
-            let next = next.min(self.deadlocks.next()).min(progress_at);
+            let next = next.min(self.deadlocks.next()).min(progress_at).min(until);
             let next = self.early_end.as_ref().map_or(next, |early| next.min(early.next));
             let has_stopped = world.run(next) != ControlFlow::Continue(());
             if let Some(progress) = &mut self.progress
@@ -79,25 +90,29 @@ impl ReplicaSampler {
                 progress.sample(world);
             }
             if has_stopped || self.early_end.as_mut().is_some_and(|early| early.ends(world.record(), next)) {
-                return;
+                return ControlFlow::Break(());
             }
             self.deadlocks.observe(next, next == end, || world.sample(SampleKind::Deadlocks).deadlocks);
             if next == end {
-                return self.finish(world.now(), world.all_nodes_up(), world.sample(SampleKind::Final));
+                self.finish(world.now(), world.all_nodes_up(), world.sample(SampleKind::Final));
+                return ControlFlow::Break(());
             }
             if next == comparison {
-                comparison += every;
+                self.compared_at = next;
                 if let Some(found) = world.sample(SampleKind::Replicas).replicas {
                     self.convergence.compare(next, world.all_nodes_up(), found);
                 }
             }
             if self.loss_times.pop_if(|at| *at == next).is_some()
-                && objects <= world.events() / EVENTS_PER_OBJECT
+                && self.objects <= world.events() / EVENTS_PER_OBJECT
                 && world.all_nodes_up()
                 && let Some(held) = world.sample(SampleKind::Held).held
             {
-                objects += held.len() as u64;
+                self.objects += held.len() as u64;
                 self.convergence.add_contents(next, held);
+            }
+            if next == until {
+                return ControlFlow::Continue(());
             }
         }
     }

@@ -9,16 +9,13 @@ mod handlers;
 use std::fmt;
 use std::ops::Range;
 
-use models::interface::Model;
-use sim_core::Time;
 use sim_core::records::Record;
 
 use crate::format::capsule::Capsule;
 use crate::format::limits;
-use crate::format::schema::{AnyModel, Scenario, registry};
+use crate::format::schema::{Scenario, registry};
 use crate::format::validated::ValidScenario;
-use crate::runner::attempt;
-use crate::runner::driver::drive_until_panic;
+use crate::runner::{Panics, RunRequest, attempt};
 use crate::runner::panics::catch;
 use crate::runner::runtime::warmed;
 pub use events::Difference;
@@ -105,19 +102,7 @@ impl std::error::Error for Nondeterminism {}
 /// # Errors
 /// Returns the first event that differs.
 pub fn check(loaded: &ValidScenario, seed: u64) -> Result<(), Difference> {
-    run_twice(&loaded.scenario, loaded.scenario.model.get(), seed)
-}
-
-/// Like [`check`], but runs `model` in place of the scenario's model.
-///
-/// # Errors
-/// Returns the first event that differs.
-pub fn check_model<M: Model>(loaded: &ValidScenario, model: &M, seed: u64) -> Result<(), Difference> {
-    run_twice(&loaded.scenario, model, seed)
-}
-
-fn run_twice(scenario: &Scenario, model: &dyn AnyModel, seed: u64) -> Result<(), Difference> {
-    Baseline::new(scenario, model, seed, 0..0).repeat().1.map_or(Ok(()), Err)
+    Baseline::new(loaded, seed, 0..0).repeat().1.map_or(Ok(()), Err)
 }
 
 /// Repeats a run, on this thread and on another, and compares every event and the effects of every handler.
@@ -125,7 +110,7 @@ fn run_twice(scenario: &Scenario, model: &dyn AnyModel, seed: u64) -> Result<(),
 /// # Errors
 /// The runs differ.
 pub fn verify(loaded: &ValidScenario, seed: u64) -> Result<(), Nondeterminism> {
-    conclude(loaded, seed, evidence(&loaded.scenario, seed))
+    conclude(loaded, seed, evidence(loaded, seed))
 }
 
 /// Like [`verify`], but checks only the first million events. Skips built-in models, which Squall's tests cover.
@@ -136,11 +121,11 @@ pub fn sample(loaded: &ValidScenario, seed: u64) -> Result<(), Nondeterminism> {
     if registry::is_built_in(&loaded.scenario.model) || !is_repeatable(&loaded.scenario) {
         return Ok(());
     }
-    let mut scenario = loaded.scenario.clone();
-    let events = &mut scenario.run.limits.events;
-    let sampled = if scenario.model.external().is_some() { EXTERNAL_SAMPLE_EVENTS } else { SAMPLE_EVENTS };
+    let mut limited = ValidScenario::bare(loaded.scenario.clone());
+    let events = &mut limited.scenario.run.limits.events;
+    let sampled = if loaded.scenario.model.external().is_some() { EXTERNAL_SAMPLE_EVENTS } else { SAMPLE_EVENTS };
     *events = Some(events.map_or(sampled, |limit| limit.min(sampled)));
-    conclude(loaded, seed, evidence(&scenario, seed))
+    conclude(loaded, seed, evidence(&limited, seed))
 }
 
 /// Replays a capsule once to confirm that it has the same fingerprint and fails the same check.
@@ -167,7 +152,7 @@ pub fn confirm(capsule: &Capsule) -> Result<(), Nondeterminism> {
         (_, Some(first)) if first != again => format!("the fingerprint was {first}, and then {again}"),
         _ => return Ok(()),
     };
-    conclude(loaded, *seed, evidence(&loaded.scenario, *seed).or(Some(Evidence::Finding(difference))))
+    conclude(loaded, *seed, evidence(loaded, *seed).or(Some(Evidence::Finding(difference))))
 }
 
 fn conclude(loaded: &ValidScenario, seed: u64, evidence: Option<Evidence>) -> Result<(), Nondeterminism> {
@@ -188,10 +173,10 @@ pub fn is_repeatable(scenario: &Scenario) -> bool {
 }
 
 /// Returns the first difference between a run and its repetitions, with the effects as text if possible.
-fn evidence(scenario: &Scenario, seed: u64) -> Option<Evidence> {
+fn evidence(loaded: &ValidScenario, seed: u64) -> Option<Evidence> {
     let search = |window| {
         // Ignore a panic before the first event: the normal run reports it.
-        catch(|| Baseline::new(scenario, scenario.model.get(), seed, window).search()).ok().flatten()
+        catch(|| Baseline::new(loaded, seed, window).search()).ok().flatten()
     };
     let found = search(0..WINDOW)?;
     match &found {
@@ -204,8 +189,7 @@ fn evidence(scenario: &Scenario, seed: u64) -> Option<Evidence> {
 
 /// The first run, against which repetitions are compared.
 struct Baseline<'a> {
-    scenario: &'a Scenario,
-    model: &'a dyn AnyModel,
+    loaded: &'a ValidScenario,
     seed: u64,
     window: Range<usize>,
     events: Recorder,
@@ -214,19 +198,19 @@ struct Baseline<'a> {
 }
 
 impl<'a> Baseline<'a> {
-    fn new(scenario: &'a Scenario, model: &'a dyn AnyModel, seed: u64, window: Range<usize>) -> Baseline<'a> {
-        let (record, (events, mut handlers)) = warmed(scenario, &mut || {
+    fn new(loaded: &'a ValidScenario, seed: u64, window: Range<usize>) -> Baseline<'a> {
+        let (record, (events, mut handlers)) = warmed(&loaded.scenario, &mut || {
             let mut both = (Recorder::default(), HandlerLog::new(window.clone()));
-            (drive_until_panic(scenario, model, seed, Time::NEVER, Some(&mut both)), both)
+            (RunRequest::new(loaded, seed).panics(Panics::Record).observer(&mut both).record(), both)
         });
         handlers.finish(&record);
-        Baseline { scenario, model, seed, window, events, handlers, record }
+        Baseline { loaded, seed, window, events, handlers, record }
     }
 
     /// Runs once more, and returns the first handler and the first event that differ.
     fn repeat(&self) -> (Option<DivergentCall>, Option<Difference>) {
         let mut both = (Comparer::new(&self.events), HandlerLog::new(self.window.clone()));
-        let record = drive_until_panic(self.scenario, self.model, self.seed, Time::NEVER, Some(&mut both));
+        let record = RunRequest::new(self.loaded, self.seed).panics(Panics::Record).observer(&mut both).record();
         let (events, mut handlers) = both;
         handlers.finish(&record);
         (self.handlers.first_divergence(&handlers, &self.record), events.difference())
@@ -236,7 +220,7 @@ impl<'a> Baseline<'a> {
     /// vary stack addresses and thread-locals.
     fn search(&self) -> Option<Evidence> {
         let repeats = (REPEAT_EVENTS / self.record.events.max(1)).clamp(REPEATS.0, REPEATS.1);
-        let repeats = if self.model.capabilities().external.is_some() { 1 } else { repeats };
+        let repeats = if self.loaded.scenario.model.external().is_some() { 1 } else { repeats };
         (0..repeats).find_map(|number| {
             let elsewhere = if number % 2 == 1 { self.repeat_on_new_thread() } else { None };
             let (culprit, difference) = elsewhere.unwrap_or_else(|| self.repeat());

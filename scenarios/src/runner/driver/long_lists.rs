@@ -42,12 +42,10 @@ fn only_adds(scenario: &Scenario) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
-
     use sim_core::Value;
 
     use crate::resolve::load;
-    use crate::runner::{Outcome, RunOptions, run, run_for_summary};
+    use crate::runner::{Outcome, RunRequest};
 
     /// Returns the number of items in all lists of the history.
     fn items(outcome: &Outcome) -> usize {
@@ -60,7 +58,7 @@ mod tests {
         let busy = ["clients[0].load=Open(rate: \"50/s\")", "clients[0].count=4", "clients[1].start=1s"];
         let settings = Vec::from_iter(busy.iter().chain(more).map(ToString::to_string));
         let loaded = load(name, &settings).unwrap_or_else(|reason| panic!("{reason}"));
-        (run_for_summary(&loaded, 3, &Arc::default()).0, run(&loaded, 3, &RunOptions::default()))
+        (RunRequest::new(&loaded, 3).summary_only().outcome(), RunRequest::new(&loaded, 3).outcome())
     }
 
     #[test]

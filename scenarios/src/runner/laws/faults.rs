@@ -22,7 +22,7 @@ use sim_core::{Crash, Describe, Fingerprint, Observer, Ratio, SimDuration, Targe
 use super::{scenarios, shortened, valid};
 use crate::format::schema::Scenario;
 use crate::format::validated::ValidScenario;
-use crate::runner::{RunOptions, run, run_observed};
+use crate::runner::{RunOptions, run, RunRequest};
 
 /// An observer that hashes all inputs and effects of nodes and clients, with their times, and the disks that nodes boot
 /// from. Ignores the fault events themselves and the order of simultaneous events.
@@ -79,7 +79,7 @@ impl Observer<AnyNode> for BehaviourHash {
 
 fn behaviour(loaded: &ValidScenario, seed: u64) -> (u64, Record) {
     let mut seen = BehaviourHash::default();
-    let record = run_observed(loaded, seed, &mut seen).record;
+    let record = RunRequest::new(loaded, seed).observer(&mut seen).attempt().record;
     (content_hash(&(seen.hash, record.network.lost, record.network.blocked)), record)
 }
 
