@@ -13,7 +13,7 @@ use scenarios::format::schema::Scenario;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::caveats::FaultNames;
 use scenarios::runner::driver::named_trace;
-use scenarios::runner::failure_predicate::FailureOracle;
+use scenarios::runner::failure::oracle::FailureOracle;
 use scenarios::runner::parallel::par_filter;
 use scenarios::runner::replay::lines;
 use scenarios::runner::verdicts::CheckResult;

@@ -3,7 +3,7 @@
 use checks::verdict::Verdict;
 use scenarios::format::schema::{CheckSpec, Expect, Scenario};
 use scenarios::format::validated::ValidScenario;
-use scenarios::runner::failure_predicate::validation_error;
+use scenarios::runner::failure::oracle::validation_error;
 use scenarios::runner::{CheckResult, attempt};
 use sim_core::SimDuration;
 

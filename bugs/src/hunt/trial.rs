@@ -9,7 +9,7 @@ use scenarios::format::schema::{Expect, Scenario};
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::deadlines::count_from_last_fault;
 use scenarios::runner::interrupt::SHARED_PULSE;
-use scenarios::runner::failure_predicate::{failure_title, validation_error};
+use scenarios::runner::failure::oracle::{failure_title, validation_error};
 use scenarios::runner::runtime::warmed;
 use scenarios::runner::{CheckResult, Outcome, panics, RunRequest};
 use sim_core::faults::PlannedFault;

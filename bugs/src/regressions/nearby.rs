@@ -12,7 +12,7 @@ use scenarios::format::limits;
 use scenarios::format::schema::{Expect, Scenario};
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::deadlines::count_from_last_fault;
-use scenarios::runner::failure_predicate::{failure_title, validation_error};
+use scenarios::runner::failure::oracle::{failure_title, validation_error};
 use scenarios::runner::parallel::{par_filter, par_find_first};
 use scenarios::runner::{CheckResult, Outcome, attempt, panics};
 

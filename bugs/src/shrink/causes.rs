@@ -2,7 +2,7 @@
 //! latencies change.
 
 use scenarios::format::schema::Scenario;
-use scenarios::runner::failure_predicate::FailureOracle;
+use scenarios::runner::failure::oracle::FailureOracle;
 use sim_core::faults::{PlannedFault, Trigger};
 use sim_core::records::Record;
 use sim_core::{Peer, SimDuration, Target, Time};

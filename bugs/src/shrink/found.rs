@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use scenarios::format::schema::Scenario;
 use scenarios::runner::Outcome;
-use scenarios::runner::failure_predicate::FailureOracle;
+use scenarios::runner::failure::oracle::FailureOracle;
 use sim_core::SimDuration;
 use sim_core::faults::intervention::Change;
 

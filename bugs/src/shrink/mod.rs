@@ -27,7 +27,7 @@ use scenarios::format::capsule::Capsule;
 use scenarios::format::schema::Scenario;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::Outcome;
-use scenarios::runner::failure_predicate::FailureOracle;
+use scenarios::runner::failure::oracle::FailureOracle;
 
 use found::Found;
 pub use robustness::LATENCIES;

@@ -2,7 +2,7 @@
 //! operations before the first snapshot.
 
 use scenarios::format::schema::Scenario;
-use scenarios::runner::failure_predicate::FailureOracle;
+use scenarios::runner::failure::oracle::FailureOracle;
 use scenarios::runner::parallel::par_find_first;
 use scenarios::syntax::write::{at, at_mut, fields, tree};
 use scenarios::syntax::{Kind, Node, read_node};

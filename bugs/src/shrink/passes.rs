@@ -2,7 +2,7 @@
 
 use models::interface::external;
 use scenarios::format::schema::{CheckSpec, Expect, RunSpec, Scenario};
-use scenarios::runner::failure_predicate::FailureOracle;
+use scenarios::runner::failure::oracle::FailureOracle;
 use scenarios::runner::{panics, parallel};
 use scenarios::syntax::write::{at, at_mut, fields, tree, without};
 use scenarios::syntax::{Kind, Node, read_node};

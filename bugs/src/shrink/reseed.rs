@@ -4,7 +4,7 @@ use std::sync::atomic::Ordering;
 
 use scenarios::format::schema::Scenario;
 use scenarios::format::validated::ValidScenario;
-use scenarios::runner::failure_predicate::FailureOracle;
+use scenarios::runner::failure::oracle::FailureOracle;
 use scenarios::runner::parallel::par_find_first;
 use sim_core::SimDuration;
 

@@ -1,7 +1,7 @@
 //! Makes a shrunk failure robust, so that it still reproduces when network latencies change.
 
 use scenarios::format::schema::Scenario;
-use scenarios::runner::failure_predicate::FailureOracle;
+use scenarios::runner::failure::oracle::FailureOracle;
 use scenarios::runner::links::with_latency;
 use scenarios::runner::parallel::{par_filter, par_map};
 use sim_core::SimDuration;

@@ -5,7 +5,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use scenarios::format::capsule::Capsule;
 use scenarios::format::schema::Scenario;
 use scenarios::format::validated::ValidScenario;
-use scenarios::runner::failure_predicate::{FailureOracle, FailureSignature, failure_title};
+use scenarios::runner::failure::oracle::{FailureOracle, FailureSignature, failure_title};
 use scenarios::runner::{Outcome, with_scenario_id};
 
 use super::found::{Measure, Weight};

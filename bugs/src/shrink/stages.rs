@@ -1,6 +1,6 @@
 //! The order of the shrinker's steps: the cheap reductions that remove the most come first, the long searches last.
 
-use scenarios::runner::failure_predicate::FailureOracle;
+use scenarios::runner::failure::oracle::FailureOracle;
 
 use super::ShrinkProgress;
 use super::causes::{Sweep, with_event_triggers};

@@ -3,7 +3,7 @@
 use scenarios::runner::{Panics, RunRequest};
 use scenarios::format::schema::Scenario;
 use scenarios::format::validated::ValidScenario;
-use scenarios::runner::failure_predicate::FailureOracle;
+use scenarios::runner::failure::oracle::FailureOracle;
 use scenarios::runner::runtime::DelayLog;
 use sim_core::nodes::tasks::TaskDelay;
 use sim_core::{SimDuration, Time};

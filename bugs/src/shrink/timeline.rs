@@ -5,7 +5,7 @@
 //! it, such as a node taking some role. With the same draws, both forms give the same run.
 
 use scenarios::format::schema::Scenario;
-use scenarios::runner::failure_predicate::FailureOracle;
+use scenarios::runner::failure::oracle::FailureOracle;
 use sim_core::clients::script::Scripted;
 use sim_core::faults::intervention::{Change, Entity};
 use sim_core::faults::{Fault, PlannedFault, Trigger, TriggerCondition};

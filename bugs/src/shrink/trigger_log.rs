@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 use scenarios::runner::{RunRequest};
 use scenarios::format::schema::Scenario;
 use scenarios::format::validated::ValidScenario;
-use scenarios::runner::failure_predicate::FailureOracle;
+use scenarios::runner::failure::oracle::FailureOracle;
 use sim_core::engine::nodes::any_node::AnyNode;
 use sim_core::engine::nodes::dispatch::{EngineNode, NodeInput};
 use sim_core::engine::observer::{SimEvent, Step};

@@ -10,7 +10,7 @@
 use std::sync::OnceLock;
 
 use scenarios::format::schema::Scenario;
-use scenarios::runner::failure_predicate::FailureOracle;
+use scenarios::runner::failure::oracle::FailureOracle;
 use scenarios::runner::parallel::par_find_first;
 use sim_core::Rng;
 use sim_core::faults::intervention::Change;

@@ -12,7 +12,7 @@ use sim_core::Describe as _;
 
 use crate::format::schema::{ModelSpec, Scenario, registry};
 use crate::format::validated::erased;
-use crate::runner::failure_predicate::validation_error;
+use crate::runner::failure::oracle::validation_error;
 use crate::syntax::{Diagnostic, Document, path_steps, standard_path, standard_text};
 
 /// The prefix of the paths of a model's settings.

@@ -11,7 +11,7 @@ pub(crate) mod deadlocks;
 pub mod determinism;
 pub mod driver;
 mod dyn_model;
-pub mod failure_predicate;
+pub mod failure;
 pub mod interrupt;
 pub mod involved;
 pub mod knobs;

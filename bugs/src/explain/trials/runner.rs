@@ -5,7 +5,7 @@ use std::cell::OnceCell;
 use scenarios::format::schema::Scenario;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::determinism::is_repeatable;
-use scenarios::runner::failure_predicate::validation_error;
+use scenarios::runner::failure::oracle::validation_error;
 use scenarios::runner::{Outcome, attempt};
 use sim_core::faults::FaultKind;
 use sim_core::records::Record;

@@ -4,7 +4,7 @@
 //! changes that may make up for it: nearby times, another seed, or new draws from the time of the reduction on.
 
 use scenarios::format::schema::Scenario;
-use scenarios::runner::failure_predicate::FailureOracle;
+use scenarios::runner::failure::oracle::FailureOracle;
 use sim_core::clients::script::Scripted;
 use sim_core::faults::intervention::Change;
 use sim_core::faults::{Fault, PlannedFault, Trigger};

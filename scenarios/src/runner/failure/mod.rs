@@ -1,0 +1,3 @@
+//! The identity of a failure.
+
+pub mod oracle;
