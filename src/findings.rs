@@ -1,8 +1,8 @@
 //! The failures that a test or a command reports.
 
 use bugs::regressions::Recheck;
-use checks::verdict::Verdict;
-use scenarios::explore::Exploration;
+use scenarios::runner::failure::{FailureId, Strictness};
+use scenarios::explore::{Exploration, FailedCheck};
 use scenarios::format::capsule::Capsule;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::{attempt, panics};
@@ -10,8 +10,7 @@ use sim_core::types::number::counted;
 
 /// One kind of failure in an exploration.
 pub struct Finding {
-    /// The check's name, or `panic at src/main.rs:14`.
-    pub kind: String,
+    failure: FailureId,
     /// Number of runs with this kind of failure.
     pub runs: u64,
     /// The first run with this kind of failure.
@@ -19,6 +18,15 @@ pub struct Finding {
 }
 
 impl Finding {
+    /// Returns the check's name, or `panic at src/main.rs:14`.
+    pub fn kind(&self) -> String {
+        match self.failure.anomaly.as_str() {
+            _ if !self.is_panic() => self.failure.check.clone(),
+            "" => "panic that does not repeat".into(),
+            line => format!("panic at {line}"),
+        }
+    }
+
     /// Returns true if the failure is a panic.
     pub fn is_panic(&self) -> bool {
         self.capsule.check.as_deref() == Some(panics::CHECK)
@@ -30,28 +38,27 @@ impl Finding {
 pub fn findings(loaded: &ValidScenario, found: &Exploration) -> Vec<Finding> {
     let mut findings: Vec<Finding> = Vec::new();
     for run in &found.runs {
-        let mut add = |kind: String, check: &str, fingerprint| {
-            if let Some(known) = findings.iter_mut().find(|finding| finding.kind == kind) {
+        let mut add = |failure: FailureId, fingerprint| {
+            let strictness = if failure.check == panics::CHECK { Strictness::Anomaly } else { Strictness::Check };
+            if let Some(known) = findings.iter_mut().find(|known| known.failure.is_same(&failure, strictness)) {
                 known.runs += 1;
                 return;
             }
-            let check = Some(check.to_string());
+            let check = Some(failure.check.clone());
             let capsule = Capsule { loaded: loaded.clone(), seed: run.seed, fingerprint, check, build: None };
-            findings.push(Finding { kind, runs: 1, capsule });
+            findings.push(Finding { failure, runs: 1, capsule });
         };
         match &run.result {
             Ok(summary) => {
-                let failed = summary.failed.iter().filter(|check| check.is_fail());
-                failed.for_each(|check| add(check.name.clone(), &check.name, Some(summary.fingerprint)));
+                for failure in summary.failed.iter().filter_map(FailedCheck::failure) {
+                    add(failure, Some(summary.fingerprint));
+                }
             }
             Err(_) => {
                 let outcome = attempt(loaded, run.seed);
-                let panic = outcome.checks.iter().find(|check| check.name == panics::CHECK);
-                let kind = match panic.map(|check| &check.verdict) {
-                    Some(Verdict::Fail(witness)) => format!("panic at {}", witness.anomaly),
-                    _ => "panic that does not repeat".into(),
-                };
-                add(kind, panics::CHECK, Some(outcome.record.fingerprint));
+                let any_panic = FailureId::new(panics::CHECK, "");
+                let located = any_panic.find(&outcome, Strictness::Check).and_then(FailureId::of);
+                add(located.unwrap_or(any_panic), Some(outcome.record.fingerprint));
             }
         }
     }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use scenarios::runner::failure::FailureId;
 use scenarios::campaigns::folder::Folder;
 use scenarios::campaigns::log::{RUNS, WORLDS};
 use scenarios::campaigns::log_format::{Builds, Lines};
@@ -22,7 +23,7 @@ pub struct RunFindings {
     /// Number of failed runs.
     pub failed: u64,
     /// Failures, grouped by check and anomaly.
-    pub causes: BTreeMap<String, Cause>,
+    pub causes: BTreeMap<FailureId, Cause>,
 }
 
 /// A group of failures with the same check and anomaly, represented by its shortest run.
@@ -59,17 +60,15 @@ impl RunFindings {
                 found.runs += 1;
                 found.failed += u64::from(run.is_failure());
                 let (events, reasons) = match &run.result {
-                    Err(panic) => (0, vec![(PANIC.to_string(), panic.clone())]),
+                    Err(panic) => (0, vec![(FailureId::new(PANIC, ""), panic.clone())]),
                     Ok(run) => {
-                        let failed = run.failed.iter().filter(|check| check.is_fail());
-                        (
-                            run.events,
-                            failed.map(|check| (check.cause(), check.detail.clone())).collect::<Vec<_>>(),
-                        )
+                        let failures =
+                            run.failed.iter().filter_map(|check| Some((check.failure()?, check.detail.clone())));
+                        (run.events, failures.collect())
                     }
                 };
-                for (name, detail) in reasons {
-                    found.add(name, (1, events), || {
+                for (failure, detail) in reasons {
+                    found.add(failure, (1, events), || {
                         Ok(Cause { detail, runs: 1, seed, events, loaded: recipe.scenario(hash)? })
                     })?;
                 }
@@ -81,7 +80,7 @@ impl RunFindings {
                 for bug in hunt.bugs {
                     found.failed += bug.count;
                     let events = bug.events();
-                    found.add(format!("{}, {}", bug.check, bug.anomaly), (bug.count, events), || {
+                    found.add(bug.id(), (bug.count, events), || {
                         let (seed, loaded) = (bug.capsule.seed, bug.capsule.loaded);
                         Ok(Cause { detail: bug.detail, runs: bug.count, seed, events, loaded })
                     })?;
@@ -94,15 +93,15 @@ impl RunFindings {
     /// Adds runs to a cause, keeping the run with the fewest events as its representative.
     fn add(
         &mut self,
-        name: String,
+        failure: FailureId,
         (runs, events): (u64, u64),
         cause: impl FnOnce() -> Result<Cause, ScenarioError>,
     ) -> Result<(), ScenarioError> {
-        let known = self.causes.get(&name).map(|known| (known.runs, known.events));
+        let known = self.causes.get(&failure).map(|known| (known.runs, known.events));
         let all = runs + known.map_or(0, |(runs, _)| runs);
         if known.is_none_or(|(_, min_events)| events < min_events) {
-            self.causes.insert(name, Cause { runs: all, ..cause()? });
-        } else if let Some(known) = self.causes.get_mut(&name) {
+            self.causes.insert(failure, Cause { runs: all, ..cause()? });
+        } else if let Some(known) = self.causes.get_mut(&failure) {
             known.runs = all;
         }
         Ok(())

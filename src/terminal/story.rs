@@ -179,13 +179,13 @@ pub fn document(story: &Narrative, failed: &CheckResult, seed: u64) -> Value {
         json!({ "text": sentence(story, trial), "result": trial.result, "control": trial.control, "base": base, "scenario": scenario })
     };
     let (failure, Budget { trials, events }) = (&story.failure, story.spent);
-    let element = failure.element.as_ref().and_then(sim_core::Value::as_int);
+    let element = failure.id.element.as_ref().and_then(sim_core::Value::as_int);
     json!({
         "schema": 1,
         "check": failed.name,
         "detail": failed.detail,
         "seed": seed,
-        "failure": { "anomaly": failure.anomaly, "key": failure.key.map(|key| key.0), "element": element },
+        "failure": { "anomaly": failure.id.anomaly, "key": failure.id.key.map(|key| key.0), "element": element },
         "causes": Value::from_iter(story.causes.iter().map(finding)),
         "story": Value::from_iter(story.findings().into_iter().map(finding)),
         "deciding_step": story.deciding.as_ref().map(|step| json!({ "node": step.node, "at": step.from })),

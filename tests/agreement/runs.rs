@@ -81,7 +81,13 @@ fn assert_same_run(found: &Exploration, expected: &Value) {
     let checks = expected["checks"].as_array().expect("a list").iter();
     let not_passed: Value = checks
         .filter(|check| check["verdict"] != "pass")
-        .map(|check| json!({ "name": check["name"], "verdict": check["verdict"], "detail": check["detail"] }))
+        .map(|check| {
+            let mut own = json!({ "name": check["name"], "verdict": check["verdict"], "detail": check["detail"] });
+            if let Some(witness) = check.get("witness") {
+                own["anomaly"] = witness["anomaly"].clone();
+            }
+            own
+        })
         .collect();
     let mut metrics = expected["metrics"].clone();
     metrics.as_object_mut().expect("an object").retain(|_, value| !value.is_null());

@@ -148,7 +148,7 @@ impl<'a> FailingRun<'a> {
         stop: &'a AtomicBool,
     ) -> Result<FailingRun<'a>, String> {
         let (judge, outcome) = FailureOracle::of(loaded, seed, check, stop)?;
-        let failed = judge.target.find(&outcome).ok_or("no check fails")?.clone();
+        let failed = judge.find(&outcome).ok_or("no check fails")?.clone();
         Ok(FailingRun { outcome, failed, judge })
     }
 

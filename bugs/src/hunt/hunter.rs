@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use checks::verdict::Verdict;
 use models::interface::external;
+use scenarios::runner::failure::FailureId;
 use scenarios::format::limits;
 use scenarios::format::schema::{CheckSpec, Scenario, Stop};
 use scenarios::format::validated::ValidScenario;
@@ -47,11 +48,8 @@ impl Finished {
     pub(super) fn has_new_failure(&self, found: &Hunt) -> bool {
         let first = self.result.as_ref().ok().map(|(outcome, _)| outcome);
         let outcome = self.longer.as_ref().map(|(_, outcome)| outcome).or(first);
-        let mut checks = outcome.into_iter().flat_map(|outcome| &outcome.checks);
-        checks.any(|check| {
-            let Verdict::Fail(witness) = &check.verdict else { return false };
-            found.bugs.iter().all(|bug| bug.check != check.name || bug.anomaly != witness.anomaly)
-        })
+        let checks = outcome.into_iter().flat_map(|outcome| &outcome.checks);
+        checks.filter_map(FailureId::of).any(|failure| found.position(&failure).is_none())
     }
 }
 

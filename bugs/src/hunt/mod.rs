@@ -31,6 +31,7 @@ mod variation;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use scenarios::runner::failure::FailureId;
 use scenarios::campaigns::caveat_tally::CaveatTally;
 use scenarios::campaigns::coverage::Coverage;
 use scenarios::campaigns::property_tally::PropertyTally;
@@ -71,6 +72,13 @@ pub struct Bug {
     /// The strategy of the first run with this failure.
     #[serde(skip)]
     pub strategy: Option<Strategy>,
+}
+
+impl Bug {
+    #[must_use]
+    pub fn id(&self) -> FailureId {
+        FailureId::new(&self.check, &self.anomaly)
+    }
 }
 
 /// The results of a hunt: failures, run counts and coverage.

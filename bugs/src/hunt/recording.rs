@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use checks::verdict::Verdict;
+use scenarios::runner::failure::FailureId;
 use scenarios::format::limits;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::caveats::Caveat;
@@ -102,18 +103,17 @@ impl Hunt {
         outcome: &Outcome,
         check: &CheckResult,
     ) {
-        let Verdict::Fail(witness) = &check.verdict else { return };
+        let Some(failure) = FailureId::of(check) else { return };
         let events = outcome.record.events;
-        let is_shorter = |bug: &&mut Bug| {
-            bug.check == check.name && bug.anomaly == witness.anomaly && bug.events <= events
-        };
-        if let Some(bug) = self.bugs.iter_mut().find(is_shorter) {
-            bug.count += 1;
+        if let Some(index) = self.position(&failure)
+            && self.bugs[index].events <= events
+        {
+            self.bugs[index].count += 1;
             return;
         }
         self.add(Bug {
-            check: check.name.clone(),
-            anomaly: witness.anomaly.clone(),
+            check: failure.check,
+            anomaly: failure.anomaly,
             detail: check.detail.clone(),
             count: 1,
             first: self.runs,

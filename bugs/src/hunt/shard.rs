@@ -5,6 +5,7 @@
 
 use std::ops::Range;
 
+use scenarios::runner::failure::{FailureId, Strictness};
 use scenarios::campaigns::seeds::SeedShard;
 
 use super::{Bug, Hunt, ListedRun, ROUND, Unjudged};
@@ -63,11 +64,15 @@ impl Hunt {
         merged
     }
 
+    /// Returns the index of the bug that stands for `failure`.
+    pub(super) fn position(&self, failure: &FailureId) -> Option<usize> {
+        self.bugs.iter().position(|bug| bug.id().is_same(failure, Strictness::Anomaly))
+    }
+
     /// Adds a failure, or merges it with a known failure of the same kind, keeping the run with the fewest events.
     pub(super) fn add(&mut self, bug: Bug) {
-        let known =
-            self.bugs.iter_mut().find(|other| (&other.check, &other.anomaly) == (&bug.check, &bug.anomaly));
-        let Some(known) = known else { return self.bugs.push(bug) };
+        let Some(index) = self.position(&bug.id()) else { return self.bugs.push(bug) };
+        let known = &mut self.bugs[index];
         let (count, first) = (known.count + bug.count, known.first.min(bug.first));
         if bug.events < known.events {
             *known = Bug { strategy: known.strategy, ..bug };

@@ -13,7 +13,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use checks::verdict::Verdict;
+use scenarios::runner::failure::{FailureId, Strictness};
 use scenarios::format::build_id::program;
 use scenarios::format::capsule::Capsule;
 use scenarios::format::error::ScenarioError;
@@ -111,21 +111,14 @@ impl Failing {
             .find(|check| check.name == panics::CHECK)
     }
 
-    /// Returns whether two runs fail the same check with the same anomaly.
-    fn is_same_failure(&self, other: &Failing) -> bool {
-        other.result().is_some_and(|check| match &check.verdict {
-            Verdict::Fail(witness) => self.is_like(&check.name, &witness.anomaly),
-            _ => false,
-        })
+    fn id(&self) -> Option<FailureId> {
+        FailureId::of(&self.result()?)
     }
 
-    /// Returns whether the run fails the check `name` with the given anomaly.
+    /// Returns whether the run fails the check of `failure` with its anomaly.
     #[must_use]
-    pub fn is_like(&self, name: &str, anomaly: &str) -> bool {
-        self.result().is_some_and(|check| match &check.verdict {
-            Verdict::Fail(witness) => check.name == name && witness.anomaly == anomaly,
-            _ => false,
-        })
+    pub fn has(&self, failure: &FailureId) -> bool {
+        self.id().is_some_and(|own| own.is_same(failure, Strictness::Anomaly))
     }
 }
 
@@ -237,7 +230,8 @@ impl Regressions {
             review.others.push((name, state));
         }
         for mut run in found {
-            if !review.failing.iter().any(|known| known.is_same_failure(&run)) {
+            let is_known = run.id().is_some_and(|failure| review.failing.iter().any(|known| known.has(&failure)));
+            if !is_known {
                 match self.add(run.capsule.clone()) {
                     Ok(name) => run.name = name,
                     Err(reason) => written = Err(reason),

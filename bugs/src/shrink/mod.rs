@@ -131,9 +131,7 @@ pub fn shrink_into(
     so_far: &SmallestSoFar,
 ) -> Result<Shrunk, String> {
     let (mut judge, outcome) = FailureOracle::of(loaded, seed, check, stop)?;
-    if let Some(failed) = judge.target.find(&outcome) {
-        judge.target.require_anomaly_of(failed);
-    }
+    judge.require_named_anomaly();
     judge.keep_clear_of_faults(&loaded.scenario, &outcome);
     let origin = Origin::of(loaded, &judge, &outcome);
     so_far.begin(&origin, &loaded.scenario, seed, &outcome);

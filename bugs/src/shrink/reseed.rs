@@ -45,7 +45,7 @@ pub(super) fn rehunt(judge: &FailureOracle<'_>, start: &Found, seed: u64, effort
     if runs_max < ROUND || !judges(&bare, &judge.target.check) {
         return None;
     }
-    let is_it = |bug: &&Bug| judge.target.matches(&bug.check, &bug.anomaly);
+    let is_it = |bug: &&Bug| bug.id().is_same(&judge.target, judge.strictness);
     let mut goes_on = |hunt: &Hunt| hunt.runs < runs_max && !hunt.bugs.iter().any(|bug| is_it(&bug));
     let options = HuntOptions { by: None, seed, keeps_settings: true, lists_runs: false };
     let hunt = hunt_with(&bare, options, judge.stop, &mut goes_on).ok()?;

@@ -2,10 +2,11 @@
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use scenarios::runner::failure::{FailureId, Strictness};
 use scenarios::format::capsule::Capsule;
 use scenarios::format::schema::Scenario;
 use scenarios::format::validated::ValidScenario;
-use scenarios::runner::failure::oracle::{FailureOracle, FailureSignature, failure_title};
+use scenarios::runner::failure::oracle::{FailureOracle, failure_title};
 use scenarios::runner::{Outcome, with_scenario_id};
 
 use super::found::{Measure, Weight};
@@ -32,7 +33,8 @@ struct Kept {
 #[derive(Clone, Debug)]
 pub(super) struct Origin {
     name: String,
-    target: FailureSignature,
+    target: FailureId,
+    strictness: Strictness,
     measure: Measure,
     size: Size,
 }
@@ -86,13 +88,13 @@ impl Kept {
 impl Origin {
     pub(super) fn of(loaded: &ValidScenario, judge: &FailureOracle<'_>, outcome: &Outcome) -> Origin {
         let (name, target) = (loaded.name.clone(), judge.target.clone());
-        Origin { name, target, measure: Measure::of(judge), size: Size::of(outcome) }
+        Origin { name, target, strictness: judge.strictness, measure: Measure::of(judge), size: Size::of(outcome) }
     }
 
     /// Returns a failing run as the result of an interrupted shrink. Makes no run.
     pub(super) fn result(&self, mut scenario: Scenario, seed: u64, outcome: Outcome) -> Shrunk {
         // The original description may no longer match the shrunk scenario.
-        if let Some(check) = self.target.find(&outcome) {
+        if let Some(check) = self.target.find(&outcome, self.strictness) {
             scenario.about = failure_title(check);
         }
         let loaded = ValidScenario::of(&self.name, scenario);

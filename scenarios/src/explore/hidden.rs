@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use checks::verdict::Verdict;
 use indexmap::IndexMap;
 use serde::Serialize;
 
+use crate::runner::failure::FailureId;
 use crate::runner::{RunRequest};
 use crate::format::schema::Scenario;
 use crate::format::validated::ValidScenario;
@@ -24,7 +24,7 @@ pub struct HiddenFailure {
     pub seed: u64,
     pub check: String,
     #[serde(skip)]
-    pub anomaly: String,
+    pub id: FailureId,
     pub detail: String,
     /// The command that shows it.
     pub replay: String,
@@ -68,12 +68,12 @@ pub(super) fn behind<'a>(
         for (seed, checks, failed) in results.into_iter().flatten() {
             runs.push((seed, failed));
             for check in checks {
-                let Verdict::Fail(witness) = check.verdict else { continue };
+                let Some(id) = FailureId::of(&check) else { continue };
                 let replay = command("replay", &loaded.name, &overrides, seed);
                 hidden.push(HiddenFailure {
                     seed,
                     check: check.name,
-                    anomaly: witness.anomaly,
+                    id,
                     detail: check.detail,
                     replay,
                 });

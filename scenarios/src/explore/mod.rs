@@ -1,5 +1,6 @@
 //! Runs one scenario with many seeds in parallel. The result does not depend on the number of threads.
 
+mod failed_check;
 pub mod hidden;
 
 use std::sync::atomic::AtomicBool;
@@ -13,7 +14,9 @@ use serde_json::{Value, json};
 use sim_core::{Fingerprint, Ratio};
 
 pub use checks::stats::summary::Summary;
+pub use failed_check::FailedCheck;
 
+use crate::runner::failure::FailureId;
 use crate::campaigns::caveat_tally::CaveatTally;
 use crate::campaigns::coverage::mark_coverage;
 use crate::campaigns::property_tally::PropertyTally;
@@ -96,43 +99,12 @@ pub struct SeedSummary {
     pub curve: Option<Curve>,
 }
 
-/// The result of a check that failed or was inconclusive.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct FailedCheck {
-    pub name: String,
-    /// `fail` or `unknown`.
-    pub verdict: String,
-    /// The check's explanation of its verdict.
-    pub detail: String,
-}
-
-impl FailedCheck {
-    /// Returns whether the verdict is `fail`.
-    #[must_use]
-    pub fn is_fail(&self) -> bool {
-        self.verdict == "fail"
-    }
-
-    /// Returns the check name and anomaly type, without run-specific details, for grouping failures.
-    #[must_use]
-    pub fn cause(&self) -> String {
-        match self.detail.split_once(": ") {
-            Some((anomaly, _)) => format!("{}, {anomaly}", self.name),
-            None => self.name.clone(),
-        }
-    }
-}
-
-/// Parses a campaign log line and returns the run's failure causes. Each is a check name and anomaly type, without
-/// run-specific details.
+/// Returns the failures of the run on a line of the campaign log.
 #[must_use]
-pub fn causes(line: &[u8]) -> Vec<String> {
-    let ended = serde_json::from_slice::<LoggedRun>(line).ok();
-    match ended.map(|ended| (ended.run, ended.panic)) {
-        Some((Some(run), _)) => {
-            run.failed.iter().filter(|check| check.is_fail()).map(FailedCheck::cause).collect::<Vec<_>>()
-        }
-        Some((None, Some(_))) => vec![PANIC.to_string()],
+pub fn causes(line: &[u8]) -> Vec<FailureId> {
+    match serde_json::from_slice(line) {
+        Ok(LoggedRun { run: Some(run), .. }) => run.failed.iter().filter_map(FailedCheck::failure).collect(),
+        Ok(LoggedRun { panic: Some(_), .. }) => vec![FailureId::new(PANIC, "")],
         _ => Vec::new(),
     }
 }
@@ -442,9 +414,7 @@ impl SeedSummary {
             simulated_ns: record.ended.0,
             verdict,
             as_expected,
-            failed: failed
-                .map(|c| FailedCheck { name: c.name, verdict: c.verdict.word().into(), detail: c.detail })
-                .collect(),
+            failed: failed.map(FailedCheck::of).collect(),
             metrics,
             curve: Curve::from_record(&record),
             marks: record.marks,

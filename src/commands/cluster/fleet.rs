@@ -9,6 +9,7 @@ use anyhow::Context;
 use bugs::findings::{Cause, RunFindings};
 use reports::pages::atomic_write::PAGE;
 use reports::pages::fleet::{Fleet, FleetFailure, fleet_page};
+use scenarios::runner::failure::FailureId;
 use scenarios::campaigns::manifest::RUN_MANIFEST;
 use scenarios::runner::replay::command;
 use scenarios::runner::{RunOptions, run};
@@ -65,7 +66,7 @@ fn collect(dir: &Path, jobs: &mut Vec<Finished>) -> Result<(), CliError> {
 fn fleet(jobs: &[Finished], out: &Path) -> Result<Fleet, CliError> {
     let (mut days, mut commits) =
         (BTreeMap::<String, (u64, u64)>::new(), Vec::<(String, u64, u64, u64)>::new());
-    let mut causes: BTreeMap<&str, (u64, &Cause, Vec<String>)> = BTreeMap::new();
+    let mut causes: BTreeMap<&FailureId, (u64, &Cause, Vec<String>)> = BTreeMap::new();
     for Finished { state, found } in jobs {
         let day = days.entry(files::format_date(state.ended)).or_default();
         (day.0, day.1) = (day.0 + found.runs, day.1 + found.failed);

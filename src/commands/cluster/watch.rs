@@ -189,7 +189,7 @@ impl Log {
         let whole = text.iter().rposition(|byte| *byte == b'\n').map_or(0, |last| last + 1);
         for line in text[..whole].split_inclusive(|byte| *byte == b'\n') {
             self.runs += 1;
-            failures.extend(causes(line));
+            failures.extend(causes(line).iter().map(ToString::to_string));
         }
         self.offset += whole as u64;
     }

@@ -141,7 +141,7 @@ fn failures(loaded: &ValidScenario, result: &Exploration, all: bool) -> String {
 /// Formats the first run of each failure that an earlier one has hidden.
 fn hidden(explored: &Explored) -> String {
     let mut known = BTreeSet::new();
-    let first = explored.hidden.iter().filter(|failure| known.insert((&failure.check, &failure.anomaly)));
+    let first = explored.hidden.iter().filter(|failure| known.insert(&failure.id));
     first
         .map(|own| format!("  seed {}, later: {}: {}\n    {}\n", own.seed, own.check, own.detail, own.replay))
         .collect()

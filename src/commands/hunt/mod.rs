@@ -403,7 +403,7 @@ fn save_regressions(
         Expect::Violates { check, .. } => Some(check),
         Expect::Holds => None,
     };
-    let is_known = |bug: &Bug| failing.iter().any(|run| run.is_like(&bug.check, &bug.anomaly));
+    let is_known = |bug: &Bug| failing.iter().any(|run| run.has(&bug.id()));
     let mut names = Vec::new();
     for bug in &found.bugs {
         if Some(&bug.check) == expected {

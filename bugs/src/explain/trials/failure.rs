@@ -1,21 +1,19 @@
-//! The identity of a failure, which decides whether another run has this very failure.
+//! The failure that a story explains, and its fate in a changed run.
 
 use checks::consistency::workloads::effects::call_value;
 use checks::verdict::Verdict;
+use scenarios::runner::failure::{FailureId, Strictness};
 use scenarios::format::schema::Scenario;
 use scenarios::runner::Outcome;
 use scenarios::runner::verdicts::{CheckResult, run_checks};
 use serde::Serialize;
 use sim_core::records::Record;
-use sim_core::{Answer, Call, Entry, Key, Reason, Time, Value};
+use sim_core::{Answer, Call, Entry, Reason, Time, Value};
 
 /// An anomaly that a check has found, on a key or an element if it concerns one.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Failure {
-    pub check: String,
-    pub anomaly: String,
-    pub key: Option<Key>,
-    pub element: Option<Value>,
+    pub id: FailureId,
     /// The start of the witness and its end. A check of the whole run spans all of it.
     interval: (Time, Time),
 }
@@ -49,10 +47,9 @@ impl TrialResult {
 
 impl Failure {
     pub(crate) fn of(scenario: &Scenario, record: &Record, failed: &CheckResult) -> Failure {
-        let mut failure =
-            Failure { check: failed.name.clone(), interval: (Time::ZERO, Time::NEVER), ..Failure::default() };
+        let id = FailureId::of(failed).unwrap_or_else(|| FailureId::new(&failed.name, ""));
+        let mut failure = Failure { id, interval: (Time::ZERO, Time::NEVER) };
         let Verdict::Fail(witness) = &failed.verdict else { return failure };
-        failure.anomaly.clone_from(&witness.anomaly);
         if scenario.all_checks().any(|check| check.name() == failed.name && check.is_aggregate()) {
             return failure;
         }
@@ -63,25 +60,21 @@ impl Failure {
             entries.iter().map(|entry| if entry.is_ok() { entry.completed } else { entry.invoked }).max();
         let violation = record.violation.as_ref().map(|violation| (violation.at, violation.at));
         failure.interval = begin.zip(end).or(violation).unwrap_or(failure.interval);
-        failure.key = entries.first().and_then(|first| first.operation.key);
-        failure.key.take_if(|key| entries.iter().any(|entry| entry.operation.key != Some(*key)));
+        failure.id.key = entries.first().and_then(|first| first.operation.key);
+        failure.id.key.take_if(|key| entries.iter().any(|entry| entry.operation.key != Some(*key)));
         let mut calls =
             entries.iter().map(|entry| &entry.operation.call).filter(|call| !matches!(call, Call::Write(_)));
-        failure.element = calls.find_map(call_value).filter(|value| value.as_int().is_some()).cloned();
+        failure.id.element = calls.find_map(call_value).filter(|value| value.as_int().is_some()).cloned();
         failure
-    }
-
-    fn is(&self, other: &Failure) -> bool {
-        (&self.anomaly, self.key, &self.element) == (&other.anomaly, other.key, &other.element)
     }
 
     /// Looks for this failure in one run.
     pub(crate) fn fate_in(&self, scenario: &Scenario, outcome: &Outcome) -> TrialResult {
         let judge = |record: &Record, checks: &[CheckResult]| {
             // A panic or a broken program has a check only if it happens.
-            match checks.iter().find(|check| check.name == self.check) {
+            match checks.iter().find(|check| check.name == self.id.check) {
                 Some(check) if check.verdict.is_fail() => match Failure::of(scenario, record, check) {
-                    other if !self.is(&other) => TrialResult::Hidden,
+                    other if !self.id.is_same(&other.id, Strictness::Object) => TrialResult::Hidden,
                     other if other.interval.0 > self.interval.1 => TrialResult::Later,
                     _ => TrialResult::Remains,
                 },
@@ -107,17 +100,17 @@ impl Failure {
     fn alone_in(&self, record: &Record) -> Option<Record> {
         let (mut record, mut is_written) = (record.clone(), false);
         for entry in &mut record.history.entries {
-            let is_own = match (&entry.operation.call, &self.element) {
+            let is_own = match (&entry.operation.call, &self.id.element) {
                 (Call::Insert(value), Some(element)) => value == element,
                 (Call::Read, _) => true,
-                (Call::Write(_) | Call::Cas { .. } | Call::Delete, None) if self.key.is_some() => true,
+                (Call::Write(_) | Call::Cas { .. } | Call::Delete, None) if self.id.key.is_some() => true,
                 _ => return None,
             };
-            if !is_own || entry.operation.key != self.key {
+            if !is_own || entry.operation.key != self.id.key {
                 entry.outcome = sim_core::Outcome::Failed(Reason::Unstated);
             }
             if let (sim_core::Outcome::Ok(Answer::Value(Value::List(items))), Some(element)) =
-                (&mut entry.outcome, &self.element)
+                (&mut entry.outcome, &self.id.element)
             {
                 items.retain(|item| item == element);
             }

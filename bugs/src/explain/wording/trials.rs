@@ -111,8 +111,8 @@ impl Failure {
     /// Words a result, to follow a condition such as "Without this fault,".
     #[must_use]
     pub fn phrase(&self, result: TrialResult) -> String {
-        let element = self.element.as_ref().map(|element| format!("element {element}"));
-        let subject = element.or(self.key.map(|key| format!("key x{key}"))).unwrap_or_default();
+        let element = self.id.element.as_ref().map(|element| format!("element {element}"));
+        let subject = element.or(self.id.key.map(|key| format!("key x{key}"))).unwrap_or_default();
         match result {
             TrialResult::Gone => "the failure disappears".into(),
             TrialResult::Elsewhere => format!("{subject} passes the check, though others still fail it"),

@@ -1,4 +1,4 @@
-//! Identifies a specific check failure and tests whether modified scenarios reproduce it.
+//! Tests whether modified scenarios reproduce one failure.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
@@ -7,6 +7,7 @@ use sim_core::Time;
 use sim_core::faults::intervention::Change;
 use sim_core::records::Record;
 
+use super::{FailureId, Strictness};
 use crate::format::escape::shortened;
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::format::validated::ValidScenario;
@@ -17,49 +18,8 @@ use crate::runner::verdicts::CheckResult;
 use crate::runner::{Outcome, Panics, RunRequest, attempt};
 use crate::syntax::nearest;
 
-/// The failure that a modified scenario must reproduce.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct FailureSignature {
-    /// Name of the failing check.
-    pub check: String,
-    /// The kind of violation, such as an invariant's name or a panic's source line. With `None`, the default for
-    /// linearizability, any anomaly counts as the same failure.
-    anomaly: Option<String>,
-}
-
 /// The anomaly of a history that is not linearizable in any of the ways that have a name.
 const UNNAMED_ANOMALY: &str = "not linearizable";
-
-impl FailureSignature {
-    /// Requires the anomaly of `check` even for linearizability, if it has a name, such as a stale read.
-    pub fn require_anomaly_of(&mut self, check: &CheckResult) {
-        if let Verdict::Fail(witness) = &check.verdict
-            && witness.anomaly != UNNAMED_ANOMALY
-        {
-            self.anomaly = Some(witness.anomaly.clone());
-        }
-    }
-
-    pub fn matches(&self, check: &str, anomaly: &str) -> bool {
-        self.check == check && self.anomaly.as_deref().is_none_or(|expected| expected == anomaly)
-    }
-
-    /// Returns the result of the check that has this failure in `outcome`.
-    pub fn find<'o>(&self, outcome: &'o Outcome) -> Option<&'o CheckResult> {
-        outcome.checks.iter().find(|check| match &check.verdict {
-            Verdict::Fail(witness) => self.matches(&check.name, &witness.anomaly),
-            _ => false,
-        })
-    }
-
-    /// Returns the signature of a failed check, or `None` if the check did not fail.
-    pub(crate) fn of(check: &CheckResult) -> Option<FailureSignature> {
-        let Verdict::Fail(witness) = &check.verdict else { return None };
-        let explains = check.name == CheckSpec::Linearizable.name();
-        let anomaly = (!explains).then(|| witness.anomaly.clone());
-        Some(FailureSignature { check: check.name.clone(), anomaly })
-    }
-}
 
 /// Total number of events to spend on retrying a scenario with other random draws. That many take a few seconds.
 const SEARCH_EVENTS: u64 = 4_000_000;
@@ -90,7 +50,10 @@ pub(crate) type Listener<'a> = dyn Fn(&Scenario, u64, &Outcome, u64) + Sync + 'a
 /// Runs modified scenarios and tests whether they reproduce a given failure.
 pub struct FailureOracle<'a> {
     pub seed: u64,
-    pub target: FailureSignature,
+    pub target: FailureId,
+    /// By default, any anomaly of a history that is not linearizable counts as the target. Other checks must report the
+    /// target's anomaly.
+    pub strictness: Strictness,
     /// True if the check bounds an aggregate over all operations, such as a success rate. With only a few operations,
     /// such a check could fail without any bug.
     pub is_aggregate: bool,
@@ -130,7 +93,7 @@ impl<'a> FailureOracle<'a> {
         let outcome = attempt(loaded, seed);
         let failing = || outcome.checks.iter().filter(|item| item.verdict.is_fail());
         let wanted = failing().filter(|item| check.is_none_or(|name| item.name == name));
-        let Some(wanted) = wanted.filter_map(FailureSignature::of).next() else {
+        let Some(wanted) = wanted.filter_map(FailureId::of).next() else {
             let names: Vec<&str> = failing().map(|item| item.name.as_str()).collect();
             let all = || outcome.checks.iter().map(|item| item.name.as_str());
             return Err(match (check, names.as_slice()) {
@@ -163,10 +126,12 @@ impl<'a> FailureOracle<'a> {
         let is_target_safety =
             |spec: &CheckSpec| spec.name() == wanted.check && spec.holds_under_any_faults();
         let is_safety = wanted.check == panics::CHECK || loaded.scenario.checks.iter().any(is_target_safety);
+        let is_linearizability = wanted.check == CheckSpec::Linearizable.name();
         Ok((
             FailureOracle {
                 seed,
                 target: wanted,
+strictness: if is_linearizability { Strictness::Check } else { Strictness::Anomaly },
                 is_aggregate: is_figure,
                 is_safety,
                 is_costly: loaded.scenario.model.external().is_some(),
@@ -179,6 +144,13 @@ impl<'a> FailureOracle<'a> {
             },
             outcome,
         ))
+    }
+
+    /// Requires the target's anomaly even for linearizability, if it has a name, such as a stale read.
+    pub fn require_named_anomaly(&mut self) {
+        if self.target.anomaly != UNNAMED_ANOMALY {
+            self.strictness = Strictness::Anomaly;
+        }
     }
 
     /// If the failure of `outcome` remains after its faults have ended, requires that of every run. Otherwise a longer
@@ -214,9 +186,14 @@ impl<'a> FailureOracle<'a> {
         self.stop.load(Ordering::Relaxed)
     }
 
+    /// Returns the result of the check that has the target failure in `outcome`.
+    pub fn find<'o>(&self, outcome: &'o Outcome) -> Option<&'o CheckResult> {
+        self.target.find(outcome, self.strictness)
+    }
+
     /// Returns whether `outcome` contains the target failure.
     pub fn is_reproduced(&self, outcome: &Outcome) -> bool {
-        self.target.find(outcome).is_some()
+        self.find(outcome).is_some()
     }
 
     /// Runs `scenario` for at most `events_max` events. Returns `None` if it is invalid or the search is interrupted.
@@ -251,7 +228,7 @@ impl<'a> FailureOracle<'a> {
 
     /// Returns the history indexes of the operations that demonstrate the failure (its witness).
     pub fn witness_entries<'o>(&self, outcome: &'o Outcome) -> &'o [usize] {
-        match self.target.find(outcome) {
+        match self.find(outcome) {
             Some(CheckResult { verdict: Verdict::Fail(witness), .. }) => &witness.entries,
             _ => &[],
         }
@@ -264,7 +241,7 @@ impl<'a> FailureOracle<'a> {
 
     /// Like `failure_time`, for a finished run. Returns `None` if it does not fail, or not at a specific time.
     pub fn failure_time_in(&self, outcome: &Outcome) -> Option<Time> {
-        self.target.find(outcome)?;
+        self.find(outcome)?;
         let ended = |index: &usize| {
             let entry = outcome.record.history.entries.get(*index)?;
             Some(if entry.completed == Time::NEVER { entry.invoked } else { entry.completed })
