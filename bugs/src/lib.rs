@@ -6,6 +6,7 @@ pub mod explain;
 pub mod findings;
 pub mod hunt;
 pub mod regressions;
+mod reseed;
 pub mod shrink;
 #[cfg(feature = "programs")]
 pub mod suite;

@@ -24,6 +24,7 @@ use sim_core::faults::intervention::{Change, Entity};
 use sim_core::observers::trace::TraceLine;
 use sim_core::{Fingerprint, Observer, SimDuration, Time, Violation};
 
+use crate::reseed::{LaterReseeds, reseed};
 use crate::explain::{Budget, Explanation, Failure, TrialResult, remove_line, story};
 
 /// Number of reseeded continuations to run from one instant.
@@ -164,10 +165,9 @@ impl<'a> FailingRun<'a> {
             outcome.map_or(TrialResult::Unknown, |outcome| failure.fate_in(scenario, &outcome))
         };
         let future = |entity: &Entity, from: Time, other: u64| {
-            with_change(
-                scenario,
-                Change::Reseed { entity: entity.clone(), from: SimDuration(from.0), seed: other },
-            )
+            let mut future = scenario.clone();
+            reseed(&mut future, entity.clone(), SimDuration(from.0), other, LaterReseeds::Keep);
+            future
         };
         let share = |entity: &Entity, from: Time, count: u64| {
             let failed =
@@ -206,9 +206,8 @@ impl<'a> FailingRun<'a> {
             let other = next_seeds(seed, FUTURES_PER_ENTITY)
                 .into_iter()
                 .find(|other| fate(&future(entity, decided.open, *other)) == TrialResult::Gone)?;
-            let change =
-                Change::Reseed { entity: entity.clone(), from: SimDuration(decided.open.0), seed: other };
-            let changed = ValidScenario::bare(with_change(scenario, change.clone()));
+            let changed = ValidScenario::bare(future(entity, decided.open, other));
+            let change = changed.scenario.changes.last()?.clone();
             Some(NearestPass { parting: first_divergence(loaded, &changed, &change, seed, proven), change })
         });
         let lines = fault_lines(judge, scenario, &story.lines, &fate);
@@ -274,12 +273,6 @@ fn first_missing(story: &[TraceLine], other: &Scenario, seed: u64) -> Option<Tra
 /// Returns the `count` seeds that follow `seed`.
 fn next_seeds(seed: u64, count: u64) -> Vec<u64> {
     (1..=count).map(|further| seed.wrapping_add(further)).collect()
-}
-
-fn with_change(scenario: &Scenario, change: Change) -> Scenario {
-    let mut scenario = scenario.clone();
-    scenario.changes.push(change);
-    scenario
 }
 
 /// Returns the entities that were active between `from` and `until`.

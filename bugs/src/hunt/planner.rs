@@ -2,10 +2,11 @@
 
 use scenarios::format::schema::Scenario;
 use scenarios::runner::knobs::Knobs;
-use sim_core::faults::intervention::{Change, Entity};
+use sim_core::faults::intervention::Entity;
 use sim_core::faults::{PlannedFault, Trigger};
 use sim_core::{Rng, SimDuration, Target};
 
+use crate::reseed::{LaterReseeds, reseed};
 use super::corpus::{Corpus, Entry};
 use super::draws::{duration, log_uniform, rounded};
 use super::faults::aims::Aims;
@@ -269,7 +270,7 @@ impl Planner {
             trial.add_fault(chaos.fault(rng));
         }
         if !follows_up {
-            trial.scenario.changes.push(Change::Reseed { entity: Entity::All, from, seed: rng.bits() >> 32 });
+            reseed(&mut trial.scenario, Entity::All, from, rng.bits() >> 32, LaterReseeds::Keep);
         }
         trial
     }

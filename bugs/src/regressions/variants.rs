@@ -8,6 +8,8 @@ use sim_core::faults::Trigger;
 use sim_core::faults::intervention::Change;
 use sim_core::{Distribution, Load, Rng, SimDuration, Target};
 
+use crate::reseed::LaterReseeds;
+
 /// Maximum number of edits in one variant.
 const EDITS_MAX: u64 = 3;
 
@@ -39,11 +41,7 @@ pub(super) fn variant(saved: &Scenario, seed: u64, number: u64) -> (Scenario, u6
 
 /// Adds `number` to the seed of a run, and to the seeds that replace it in the course of the run.
 pub(super) fn reseeded(mut scenario: Scenario, seed: u64, number: u64) -> (Scenario, u64) {
-    for change in &mut scenario.changes {
-        if let Change::Reseed { seed, .. } = change {
-            *seed = seed.wrapping_add(number);
-        }
-    }
+    LaterReseeds::Shift(number).apply(&mut scenario, SimDuration::ZERO);
     // An edit of async code renumbers its tasks and awaits, so the seed chooses new delays like the listed ones.
     if let Some(delays) = scenario.runtime.delays.take_if(|delays| !delays.is_empty()) {
         let longest = delays.iter().map(|delay| delay.by).filter(|by| *by >= SimDuration::us(1)).max();

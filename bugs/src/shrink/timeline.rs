@@ -14,6 +14,7 @@ use sim_core::{Distribution, PartitionShape, SimDuration, Target};
 use super::found::Found;
 use super::materialize;
 use super::trigger_log::{Occurrence, trigger_events};
+use crate::reseed::{LaterReseeds, reseed};
 
 /// Number of kinds of event to offer as anchors.
 const ANCHOR_KINDS: usize = 3;
@@ -118,12 +119,6 @@ impl Timeline {
         self.retime(&|at| SimDuration(at.0 - (at.clamp(from, until).0 - from.0)));
     }
 
-    /// Replaces all random draws after `from` with those of `seed`.
-    pub(super) fn reseed(&mut self, from: SimDuration, seed: u64) {
-        self.changes.retain(|(at, change)| *at < from || !matches!(change, Change::Reseed { .. }));
-        self.changes.push((from, Change::Reseed { entity: Entity::All, from, seed }));
-    }
-
     /// Moves everything to the time that `new` returns for it. `new` must keep times in their order.
     pub(super) fn retime(&mut self, new: &dyn Fn(SimDuration) -> SimDuration) {
         for fault in &mut self.faults {
@@ -186,6 +181,13 @@ impl Timeline {
             scenario.run.duration = self.end.times(1.3).saturating_add(SimDuration::ms(1));
         }
         materialize::remove_late_faults(&mut scenario);
+        scenario
+    }
+
+    /// Like `into_scenario`, but replaces all random draws after `from` with those of `seed`.
+    pub(super) fn into_reseeded_scenario(self, from: SimDuration, seed: u64) -> Scenario {
+        let mut scenario = self.into_scenario();
+        reseed(&mut scenario, Entity::All, from, seed, LaterReseeds::Remove);
         scenario
     }
 }

@@ -7,12 +7,13 @@
 
 use scenarios::format::schema::Scenario;
 use serde::Serialize;
-use sim_core::faults::intervention::{Change, Entity};
+use sim_core::faults::intervention::Entity;
 use sim_core::{SimDuration, Time};
 
 use super::edits::Pair;
 use super::failure::TrialResult;
 use super::runner::Runner;
+use crate::reseed::{LaterReseeds, reseed};
 
 /// The unchanged run must fail this often, or once less if it has never passed.
 const FAILURES: u64 = 4;
@@ -124,14 +125,8 @@ impl Controls {
 /// Gives a scenario other random draws from a time on, also where it has chosen later ones itself.
 fn reseeded(scenario: &Scenario, from: SimDuration, seed: u64, round: u64) -> Scenario {
     let mut scenario = scenario.clone();
-    for change in &mut scenario.changes {
-        if let Change::Reseed { from: own, seed, .. } = change
-            && *own >= from
-        {
-            *seed = seed.wrapping_add(round + 1);
-        }
-    }
-    scenario.changes.push(Change::Reseed { entity: Entity::All, from, seed: seed.wrapping_add(round + 1) });
+    let offset = round + 1;
+    reseed(&mut scenario, Entity::All, from, seed.wrapping_add(offset), LaterReseeds::Shift(offset));
     scenario
 }
 

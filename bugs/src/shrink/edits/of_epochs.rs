@@ -65,22 +65,21 @@ impl EpochEditor {
     }
 
     /// Returns a variant of the run that has this timeline and seed.
-    pub(super) fn edit(&self, mut timeline: Timeline, seed: u64, rng: &mut Rng) -> (Scenario, u64) {
+    pub(super) fn edit(&self, timeline: Timeline, seed: u64, rng: &mut Rng) -> (Scenario, u64) {
         if rng.chance(0.25) {
-            self.cut_out_epochs(&mut timeline, rng);
-            return (timeline.into_scenario(), seed);
+            return (self.without_epochs(timeline, rng), seed);
         }
         let role = &self.roles[few(self.roles.len(), rng) - 1];
         (with_steps(timeline, role, rng), new_seed(rng))
     }
 
     /// Cuts out consecutive epochs. The later draws no longer fit the later events, so it replaces them.
-    fn cut_out_epochs(&self, timeline: &mut Timeline, rng: &mut Rng) {
-        let Some(first) = index(self.beginnings.len() - 1, rng) else { return };
+    fn without_epochs(&self, mut timeline: Timeline, rng: &mut Rng) -> Scenario {
+        let Some(first) = index(self.beginnings.len() - 1, rng) else { return timeline.into_scenario() };
         let last = first + few(self.beginnings.len() - 1 - first, rng);
         let from = self.beginnings[first];
         timeline.cut_out(from, self.beginnings[last]);
-        timeline.reseed(from, new_seed(rng));
+        timeline.into_reseeded_scenario(from, new_seed(rng))
     }
 }
 

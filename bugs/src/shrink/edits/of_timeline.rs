@@ -84,10 +84,11 @@ impl TimelineEditor {
             if rng.chance(0.2) {
                 timeline.settings = with_steady_timing(&timeline.settings);
             }
-        } else if let Some(from) = reduced.filter(|_| rng.chance(0.15)) {
-            timeline.reseed(from, new_seed(rng));
         }
-        let mut scenario = timeline.into_scenario();
+        let mut scenario = match reduced {
+            Some(from) if !is_reseeded && rng.chance(0.15) => timeline.into_reseeded_scenario(from, new_seed(rng)),
+            _ => timeline.into_scenario(),
+        };
         if rng.chance(0.2) {
             scenario.clients.iter_mut().for_each(only_active);
         }
