@@ -1,10 +1,10 @@
 //! The failures that a test or a command reports.
 
 use bugs::regressions::Recheck;
-use scenarios::runner::failure::{FailureId, Strictness};
 use scenarios::explore::{Exploration, FailedCheck};
 use scenarios::format::capsule::Capsule;
 use scenarios::format::validated::ValidScenario;
+use scenarios::runner::failure::{FailureId, Strictness};
 use scenarios::runner::{attempt, panics};
 use sim_core::types::number::counted;
 
@@ -39,8 +39,10 @@ pub fn findings(loaded: &ValidScenario, found: &Exploration) -> Vec<Finding> {
     let mut findings: Vec<Finding> = Vec::new();
     for run in &found.runs {
         let mut add = |failure: FailureId, fingerprint| {
-            let strictness = if failure.check == panics::CHECK { Strictness::Anomaly } else { Strictness::Check };
-            if let Some(known) = findings.iter_mut().find(|known| known.failure.is_same(&failure, strictness)) {
+            let strictness =
+                if failure.check == panics::CHECK { Strictness::Anomaly } else { Strictness::Check };
+            if let Some(known) = findings.iter_mut().find(|known| known.failure.is_same(&failure, strictness))
+            {
                 known.runs += 1;
                 return;
             }

@@ -263,8 +263,9 @@ fn report(loaded: &ValidScenario, found: &Exploration, findings: &[Finding]) -> 
         let more = if unexpected.len() > SEEDS_SHOWN { ", …" } else { "" };
         let _ = writeln!(text, "  seeds {}{more}", seeds.join(", "));
     }
-    for Finding { kind, runs, capsule } in findings.iter().filter(|finding| finding.is_panic()) {
-        let _ = writeln!(text, "  {kind}: in {}, first with seed {}", counted(*runs, "run"), capsule.seed);
+    for finding in findings.iter().filter(|finding| finding.is_panic()) {
+        let (kind, runs) = (finding.kind(), counted(finding.runs, "run"));
+        let _ = writeln!(text, "  {kind}: in {runs}, first with seed {}", finding.capsule.seed);
     }
     let seed = first.seed;
     let _ = writeln!(text, "\nseed {seed}");

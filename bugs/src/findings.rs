@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use scenarios::runner::failure::FailureId;
 use scenarios::campaigns::folder::Folder;
 use scenarios::campaigns::log::{RUNS, WORLDS};
 use scenarios::campaigns::log_format::{Builds, Lines};
@@ -11,6 +10,7 @@ use scenarios::campaigns::manifest::RunManifest;
 use scenarios::explore::{LoggedRun, PANIC};
 use scenarios::format::error::ScenarioError;
 use scenarios::format::validated::ValidScenario;
+use scenarios::runner::failure::FailureId;
 
 use crate::hunt::Hunt;
 use crate::hunt::shard::HUNTS;
@@ -62,8 +62,10 @@ impl RunFindings {
                 let (events, reasons) = match &run.result {
                     Err(panic) => (0, vec![(FailureId::new(PANIC, ""), panic.clone())]),
                     Ok(run) => {
-                        let failures =
-                            run.failed.iter().filter_map(|check| Some((check.failure()?, check.detail.clone())));
+                        let failures = run
+                            .failed
+                            .iter()
+                            .filter_map(|check| Some((check.failure()?, check.detail.clone())));
                         (run.events, failures.collect())
                     }
                 };

@@ -14,7 +14,13 @@ pub(crate) enum LaterReseeds {
 }
 
 /// Gives `entity` the draws of `seed` from the time `from` on. The new reseed is the scenario's last change.
-pub(crate) fn reseed(scenario: &mut Scenario, entity: Entity, from: SimDuration, seed: u64, later: LaterReseeds) {
+pub(crate) fn reseed(
+    scenario: &mut Scenario,
+    entity: Entity,
+    from: SimDuration,
+    seed: u64,
+    later: LaterReseeds,
+) {
     later.apply(scenario, from);
     scenario.changes.push(Change::Reseed { entity, from, seed });
 }
@@ -46,7 +52,11 @@ mod tests {
 
     #[test]
     fn only_the_reseeds_from_the_new_one_on_change() {
-        let at = |(ms, seed): &(u64, u64)| Change::Reseed { entity: Entity::All, from: SimDuration::ms(*ms), seed: *seed };
+        let at = |(ms, seed): &(u64, u64)| Change::Reseed {
+            entity: Entity::All,
+            from: SimDuration::ms(*ms),
+            seed: *seed,
+        };
         let check = |later, expected: &[(u64, u64)]| {
             let mut scenario = scenarios::resolve::load("solo/restart", &[]).expect("a scenario").scenario;
             scenario.changes = [(1, 10), (2, 20), (3, 30)].iter().map(at).collect();

@@ -82,7 +82,8 @@ fn assert_same_run(found: &Exploration, expected: &Value) {
     let not_passed: Value = checks
         .filter(|check| check["verdict"] != "pass")
         .map(|check| {
-            let mut own = json!({ "name": check["name"], "verdict": check["verdict"], "detail": check["detail"] });
+            let mut own =
+                json!({ "name": check["name"], "verdict": check["verdict"], "detail": check["detail"] });
             if let Some(witness) = check.get("witness") {
                 own["anomaly"] = witness["anomaly"].clone();
             }

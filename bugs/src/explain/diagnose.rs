@@ -17,15 +17,15 @@ use scenarios::runner::failure::oracle::FailureOracle;
 use scenarios::runner::parallel::par_filter;
 use scenarios::runner::replay::lines;
 use scenarios::runner::verdicts::CheckResult;
-use scenarios::runner::{Outcome, attempt, Panics, RunRequest};
+use scenarios::runner::{Outcome, Panics, RunRequest, attempt};
 use sim_core::engine::nodes::any_node::AnyNode;
 use sim_core::engine::observer::SimEvent;
 use sim_core::faults::intervention::{Change, Entity};
 use sim_core::observers::trace::TraceLine;
 use sim_core::{Fingerprint, Observer, SimDuration, Time, Violation};
 
-use crate::reseed::{LaterReseeds, reseed};
 use crate::explain::{Budget, Explanation, Failure, TrialResult, remove_line, story};
+use crate::reseed::{LaterReseeds, reseed};
 
 /// Number of reseeded continuations to run from one instant.
 pub const FUTURES: u64 = 24;

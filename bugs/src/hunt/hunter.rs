@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use checks::verdict::Verdict;
 use models::interface::external;
-use scenarios::runner::failure::FailureId;
 use scenarios::format::limits;
 use scenarios::format::schema::{CheckSpec, Scenario, Stop};
 use scenarios::format::validated::ValidScenario;
+use scenarios::runner::failure::FailureId;
 use scenarios::runner::knobs::Knobs;
 use scenarios::runner::verdicts::program::ignorable;
-use scenarios::runner::{Outcome, panics, RunRequest};
+use scenarios::runner::{Outcome, RunRequest, panics};
 use sim_core::env::fingerprint::content_hash;
 use sim_core::{Peer, SimDuration};
 
@@ -85,7 +85,8 @@ impl<'a> Hunter<'a> {
         }
         let mut watcher = Watcher::new(&base, SimDuration::ZERO, &[]);
         watcher.survey = Some(Survey::new(&base, seed));
-        let first = RunRequest::new(&ValidScenario::bare(base.clone()), seed).outliner(&mut watcher).attempt();
+        let first =
+            RunRequest::new(&ValidScenario::bare(base.clone()), seed).outliner(&mut watcher).attempt();
         base.run.limits.events = base.run.limits.events.or_else(|| event_limit(&base, &first));
         let mut aims = Aims::default();
         aims.observe(&watcher);

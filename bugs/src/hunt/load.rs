@@ -3,9 +3,9 @@
 //! Most bugs need few operations, and some need many. So the size of a run is random, and each doubling of the size
 //! gets the same share of CPU time, up to the scenario's own size.
 
-use scenarios::runner::{RunRequest};
 use scenarios::format::schema::{CheckSpec, Scenario};
 use scenarios::format::validated::ValidScenario;
+use scenarios::runner::RunRequest;
 use sim_core::clients::ClientConfig;
 use sim_core::faults::{PlannedFault, Trigger};
 use sim_core::records::Record;

@@ -31,13 +31,13 @@ mod variation;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use scenarios::runner::failure::FailureId;
 use scenarios::campaigns::caveat_tally::CaveatTally;
 use scenarios::campaigns::coverage::Coverage;
 use scenarios::campaigns::property_tally::PropertyTally;
 use scenarios::format::capsule::Capsule;
 use scenarios::format::schema::{CheckSpec, Expect, Scenario};
 use scenarios::format::validated::ValidScenario;
+use scenarios::runner::failure::FailureId;
 use scenarios::runner::panics;
 use scenarios::runner::parallel::par_map;
 use serde::{Deserialize, Serialize};

@@ -6,7 +6,6 @@ use sim_core::faults::intervention::Entity;
 use sim_core::faults::{PlannedFault, Trigger};
 use sim_core::{Rng, SimDuration, Target};
 
-use crate::reseed::{LaterReseeds, reseed};
 use super::corpus::{Corpus, Entry};
 use super::draws::{duration, log_uniform, rounded};
 use super::faults::aims::Aims;
@@ -23,6 +22,7 @@ use super::trial::Trial;
 use super::tried::Tried;
 use super::variation::{add_readers, roam, turn_knobs, vary_clients, vary_environment, vary_task_delays};
 use super::{ROUND, Strategy};
+use crate::reseed::{LaterReseeds, reseed};
 
 /// A run that is yet to be generated.
 pub(super) struct Task {

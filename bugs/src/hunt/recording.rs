@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use checks::verdict::Verdict;
-use scenarios::runner::failure::FailureId;
 use scenarios::format::limits;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::caveats::Caveat;
+use scenarios::runner::failure::FailureId;
 use scenarios::runner::verdicts::program::{IGNORED, ignorable, unfinished};
 use scenarios::runner::{CheckResult, Outcome};
 

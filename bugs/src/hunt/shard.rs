@@ -5,8 +5,8 @@
 
 use std::ops::Range;
 
-use scenarios::runner::failure::{FailureId, Strictness};
 use scenarios::campaigns::seeds::SeedShard;
+use scenarios::runner::failure::{FailureId, Strictness};
 
 use super::{Bug, Hunt, ListedRun, ROUND, Unjudged};
 

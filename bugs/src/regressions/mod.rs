@@ -13,13 +13,13 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use scenarios::runner::failure::{FailureId, Strictness};
 use scenarios::format::build_id::program;
 use scenarios::format::capsule::Capsule;
 use scenarios::format::error::ScenarioError;
 use scenarios::format::library;
 use scenarios::format::schema::{ModelSpec, Scenario};
 use scenarios::format::validated::ValidScenario;
+use scenarios::runner::failure::{FailureId, Strictness};
 use scenarios::runner::knobs::Knobs;
 use scenarios::runner::{CheckResult, Outcome, attempt, panics};
 
@@ -230,7 +230,8 @@ impl Regressions {
             review.others.push((name, state));
         }
         for mut run in found {
-            let is_known = run.id().is_some_and(|failure| review.failing.iter().any(|known| known.has(&failure)));
+            let is_known =
+                run.id().is_some_and(|failure| review.failing.iter().any(|known| known.has(&failure)));
             if !is_known {
                 match self.add(run.capsule.clone()) {
                     Ok(name) => run.name = name,

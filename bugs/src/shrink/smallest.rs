@@ -2,11 +2,11 @@
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use scenarios::runner::failure::{FailureId, Strictness};
 use scenarios::format::capsule::Capsule;
 use scenarios::format::schema::Scenario;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::failure::oracle::{FailureOracle, failure_title};
+use scenarios::runner::failure::{FailureId, Strictness};
 use scenarios::runner::{Outcome, with_scenario_id};
 
 use super::found::{Measure, Weight};
@@ -88,7 +88,13 @@ impl Kept {
 impl Origin {
     pub(super) fn of(loaded: &ValidScenario, judge: &FailureOracle<'_>, outcome: &Outcome) -> Origin {
         let (name, target) = (loaded.name.clone(), judge.target.clone());
-        Origin { name, target, strictness: judge.strictness, measure: Measure::of(judge), size: Size::of(outcome) }
+        Origin {
+            name,
+            target,
+            strictness: judge.strictness,
+            measure: Measure::of(judge),
+            size: Size::of(outcome),
+        }
     }
 
     /// Returns a failing run as the result of an interrupted shrink. Makes no run.

@@ -1,10 +1,10 @@
 //! Shrinks the order of async tasks to the few delays that a failure needs.
 
-use scenarios::runner::{Panics, RunRequest};
 use scenarios::format::schema::Scenario;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::failure::oracle::FailureOracle;
 use scenarios::runner::runtime::DelayLog;
+use scenarios::runner::{Panics, RunRequest};
 use sim_core::nodes::tasks::TaskDelay;
 use sim_core::{SimDuration, Time};
 

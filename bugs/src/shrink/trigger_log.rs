@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::sync::atomic::Ordering;
 
-use scenarios::runner::{RunRequest};
 use scenarios::format::schema::Scenario;
 use scenarios::format::validated::ValidScenario;
+use scenarios::runner::RunRequest;
 use scenarios::runner::failure::oracle::FailureOracle;
 use sim_core::engine::nodes::any_node::AnyNode;
 use sim_core::engine::nodes::dispatch::{EngineNode, NodeInput};

@@ -6,10 +6,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use indexmap::IndexMap;
 use serde::Serialize;
 
-use crate::runner::failure::FailureId;
-use crate::runner::{RunRequest};
 use crate::format::schema::Scenario;
 use crate::format::validated::ValidScenario;
+use crate::runner::RunRequest;
+use crate::runner::failure::FailureId;
 use crate::runner::interrupt::SHARED_PULSE;
 use crate::runner::parallel::{par_map, with_jobs};
 use crate::runner::replay::command;
@@ -70,13 +70,7 @@ pub(super) fn behind<'a>(
             for check in checks {
                 let Some(id) = FailureId::of(&check) else { continue };
                 let replay = command("replay", &loaded.name, &overrides, seed);
-                hidden.push(HiddenFailure {
-                    seed,
-                    check: check.name,
-                    id,
-                    detail: check.detail,
-                    replay,
-                });
+                hidden.push(HiddenFailure { seed, check: check.name, id, detail: check.detail, replay });
             }
         }
     }

@@ -16,7 +16,6 @@ use sim_core::{Fingerprint, Ratio};
 pub use checks::stats::summary::Summary;
 pub use failed_check::FailedCheck;
 
-use crate::runner::failure::FailureId;
 use crate::campaigns::caveat_tally::CaveatTally;
 use crate::campaigns::coverage::mark_coverage;
 use crate::campaigns::property_tally::PropertyTally;
@@ -27,6 +26,7 @@ use crate::format::schema::{CheckSpec, Expect};
 use crate::format::validated::ValidScenario;
 use crate::runner::Outcome;
 use crate::runner::caveats::Caveat;
+use crate::runner::failure::FailureId;
 use crate::runner::verdicts::program::ignorable;
 use hidden::HiddenFailure;
 

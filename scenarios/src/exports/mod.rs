@@ -26,9 +26,9 @@ use sim_core::observers::trace::TraceLine;
 use sim_core::records::Record;
 use sim_core::{Entry, SimDuration, Time};
 
-use crate::runner::{RunRequest};
 use crate::format::limits;
 use crate::format::validated::ValidScenario;
+use crate::runner::RunRequest;
 use crate::runner::replay::for_each_line;
 
 pub use columns::{ColumnNames, snake_case};

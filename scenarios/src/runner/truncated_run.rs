@@ -21,7 +21,11 @@ pub struct PartialRun {
 }
 
 /// Returns the outcome of a run, and its completed portion if it was interrupted.
-pub(super) fn judge(loaded: &ValidScenario, record: Record, pulse: &ProgressHandle) -> (Outcome, Option<PartialRun>) {
+pub(super) fn judge(
+    loaded: &ValidScenario,
+    record: Record,
+    pulse: &ProgressHandle,
+) -> (Outcome, Option<PartialRun>) {
     let options = &RunOptions::default();
     let (events, ..) = pulse.read();
     let Some(part) = truncated(loaded, &record, events) else {

@@ -10,8 +10,8 @@ use sim_core::engine::observer::SimEvent;
 use sim_core::observers::trace::{Trace, TraceLine};
 use sim_core::{Fingerprint, Observer, Time, Violation};
 
-use crate::runner::{Panics, RunRequest};
 use crate::format::validated::ValidScenario;
+use crate::runner::{Panics, RunRequest};
 
 /// Prefixes each line in which a message arrives or is lost with the model's label for that kind of message. Skips
 /// labels that differ from the kind's name only in case. Trace lines do not store the kind, so this repeats the run to

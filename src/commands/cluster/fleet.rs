@@ -9,8 +9,8 @@ use anyhow::Context;
 use bugs::findings::{Cause, RunFindings};
 use reports::pages::atomic_write::PAGE;
 use reports::pages::fleet::{Fleet, FleetFailure, fleet_page};
-use scenarios::runner::failure::FailureId;
 use scenarios::campaigns::manifest::RUN_MANIFEST;
+use scenarios::runner::failure::FailureId;
 use scenarios::runner::replay::command;
 use scenarios::runner::{RunOptions, run};
 

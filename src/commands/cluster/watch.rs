@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 
 use scenarios::campaigns::log::{RUNS, WORLDS};
 use scenarios::explore::causes;
+use scenarios::runner::failure::FailureId;
 use sim_core::types::number::{counted, rough_duration};
 
 use super::engine::{Pending, Queue};
@@ -178,7 +179,7 @@ impl Log {
 
     /// Reads the complete lines added since the last poll. Each line is one finished run. Adds the causes of the failed
     /// runs to `failures`.
-    fn poll(&mut self, failures: &mut BTreeSet<String>) {
+    fn poll(&mut self, failures: &mut BTreeSet<FailureId>) {
         let opened = [RUNS, WORLDS].iter().find_map(|name| File::open(self.dir.join(name)).ok());
         let mut text = Vec::new();
         let found = opened.map(|mut file| {
@@ -189,7 +190,7 @@ impl Log {
         let whole = text.iter().rposition(|byte| *byte == b'\n').map_or(0, |last| last + 1);
         for line in text[..whole].split_inclusive(|byte| *byte == b'\n') {
             self.runs += 1;
-            failures.extend(causes(line).iter().map(ToString::to_string));
+            failures.extend(causes(line));
         }
         self.offset += whole as u64;
     }

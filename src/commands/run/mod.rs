@@ -17,7 +17,7 @@ use scenarios::format::escape::file_argument;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::objectives::{Objective, objectives};
 use scenarios::runner::replay::{ReplayOptions, TraceFormat, write_trace};
-use scenarios::runner::{Outcome, PartialRun, determinism, RunRequest};
+use scenarios::runner::{Outcome, PartialRun, RunRequest, determinism};
 use sim_core::SimDuration;
 
 use crate::cli::arguments::ScenarioArgs;

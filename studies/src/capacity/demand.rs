@@ -3,8 +3,8 @@
 use std::ops::ControlFlow;
 
 use models::interface::planning::MarkCounts;
-use scenarios::runner::{RunRequest};
 use scenarios::format::validated::ValidScenario;
+use scenarios::runner::RunRequest;
 use serde::Serialize;
 use sim_core::engine::nodes::any_node::AnyNode;
 use sim_core::engine::nodes::dispatch::NodeInput;

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::explain::candidate::{Candidate, Rank};
 use crate::explain::case::Case;
 use crate::explain::findings::Report;
-use crate::explain::index::{Line, Lines, grouped};
+use crate::explain::index::{Line, Lines, group_by};
 use crate::explain::trials::{Edit, Experiment};
 
 /// Maximum number of kinds of action in a story.
@@ -60,7 +60,7 @@ pub fn action_groups<'a>(
 ) -> Vec<Lines<'a>> {
     let told = BTreeSet::from_iter(told.iter().map(|line| line.hop()));
     let is_new_action = |line: &&Line| case.run.is_action(line) && !told.contains(&line.hop());
-    let mut groups = grouped(&Vec::from_iter(lines.into_iter().filter(is_new_action)), &Line::hop);
+    let mut groups = group_by(&Vec::from_iter(lines.into_iter().filter(is_new_action)), &Line::hop);
     groups.truncate(ACTIONS_MAX);
     groups
 }

@@ -3,7 +3,7 @@
 use crate::explain::candidate::{Candidate, Rank};
 use crate::explain::case::Case;
 use crate::explain::findings::Crash;
-use crate::explain::index::{Event, Line, Lines, grouped};
+use crate::explain::index::{Event, Line, Lines, group_by};
 use crate::explain::trials::{Crashes, Edit, Experiment, Softer};
 
 /// Maximum number of power losses to test.
@@ -42,7 +42,7 @@ fn find<'a>(case: &Case<'a>) -> Vec<PowerLoss<'a>> {
     let write = case.missed().map(|write| write.entry.invoked);
     let is_suspect = |line: &&Line| matches!(line.event, Event::LostChange(at) if Some(at) >= write);
     let lost = Vec::from_iter(case.past().iter().filter(|line| matches!(line.event, Event::LostChange(_))));
-    let mut losses = grouped(&lost, &|line| (line.at, line.who.id));
+    let mut losses = group_by(&lost, &|line| (line.at, line.who.id));
     losses.retain(|changes| changes.iter().any(is_suspect));
     if write.is_none() {
         losses.reverse();

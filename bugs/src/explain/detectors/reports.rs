@@ -9,7 +9,7 @@ use sim_core::{Time, Value};
 use crate::explain::candidate::{Candidate, Rank};
 use crate::explain::case::Case;
 use crate::explain::findings::Report;
-use crate::explain::index::{Event, Line, Lines, Party, first_to_each, grouped};
+use crate::explain::index::{Event, Line, Lines, Party, first_to_each, group_by};
 use crate::explain::trail::Trail;
 
 /// Maximum number of an example's messages that a story lists.
@@ -42,7 +42,7 @@ pub fn remark(rank: Rank, mark: &Line) -> Candidate<'_> {
 
 /// The first mark of each name among `marks`, for at most `count` names.
 pub fn remarks<'a>(rank: Rank, marks: &[&'a Line], count: usize) -> Vec<Candidate<'a>> {
-    grouped(marks, &|mark| mark.name).iter().take(count).map(|same| remark(rank, same[0])).collect()
+    group_by(marks, &|mark| mark.name).iter().take(count).map(|same| remark(rank, same[0])).collect()
 }
 
 /// At most `count` findings on messages. Those of one hop and fate share a finding.
@@ -51,7 +51,7 @@ pub fn sends<'a>(case: &Case<'a>, rank: Rank, sends: &[&'a Line], count: usize) 
     let calls = sends.iter().filter(|sent| sent.is_call());
     let replies = BTreeSet::from_iter(calls.filter_map(|call| Some(run.answer(call)?.id)));
     let sends = Vec::from_iter(sends.iter().copied().filter(|sent| !replies.contains(&sent.id)));
-    let groups = grouped(&sends, &|sent| (sent.hop(), run.arrival(sent).is_some()));
+    let groups = group_by(&sends, &|sent| (sent.hop(), run.arrival(sent).is_some()));
     groups.into_iter().take(count).map(|group| Candidate::new(rank, Report::Sends(group))).collect()
 }
 
@@ -73,11 +73,11 @@ pub fn logs<'a>(case: &Case<'a>, trail: &Trail<'a>, cited: &BTreeSet<u64>) -> Ve
     let before = run.before(trail.end);
     if !run.has_processes() {
         let logs = Vec::from_iter(before.iter().rev().filter(is_log));
-        return grouped(&logs, &|line| line.who.id).iter().take(2).map(|own| log(own[0], None)).collect();
+        return group_by(&logs, &|line| line.who.id).iter().take(2).map(|own| log(own[0], None)).collect();
     }
     let boots = before.iter().rev().filter(|line| line.event == Event::Boot && line.at > Time::ZERO);
     let mut boots =
-        Vec::from_iter(grouped(&Vec::from_iter(boots), &|boot| boot.who.id).iter().map(|own| own[0]));
+        Vec::from_iter(group_by(&Vec::from_iter(boots), &|boot| boot.who.id).iter().map(|own| own[0]));
     // The last event that a cause cites is the closest to the failure.
     let mention =
         |boot: &Line| cited.iter().rfind(|id| run.line(**id).is_some_and(|line| line.who == boot.who));
@@ -86,7 +86,7 @@ pub fn logs<'a>(case: &Case<'a>, trail: &Trail<'a>, cited: &BTreeSet<u64>) -> Ve
         .iter()
         .enumerate()
         .flat_map(|(place, boot)| run.effects(boot).filter(is_log).take(if place == 0 { 2 } else { 1 }));
-    let distinct = grouped(&Vec::from_iter(lines), &|line| &*line.text);
+    let distinct = group_by(&Vec::from_iter(lines), &|line| &*line.text);
     let mut found =
         Vec::from_iter(distinct.iter().take(BOOT_LOGS_MAX).map(|same| log(same[0], run.cause(same[0]))));
     let traceback = before.iter().filter(|line| line.is_mark()).find_map(|mark| {

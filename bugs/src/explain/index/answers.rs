@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Event, Index, Line, grouped};
+use super::{Event, Index, Line, group_by};
 
 /// Maximum number of causes between a message and the one that asks for it.
 const LINKS_MAX: usize = 8;
@@ -87,7 +87,7 @@ impl Index<'_> {
     /// Iterates over the first message of each kind that a handler sends to its sender, and to no other node.
     fn sent_back<'a>(&'a self, arrival: &'a Line) -> impl Iterator<Item = &'a Line> {
         let sends = Vec::from_iter(self.effects(arrival).filter(|line| line.is_send()));
-        let kinds = grouped(&sends, &|sent| sent.name).into_iter();
+        let kinds = group_by(&sends, &|sent| sent.name).into_iter();
         kinds.filter(|same| same.iter().all(|sent| sent.peer == arrival.peer)).map(|same| same[0])
     }
 

@@ -6,10 +6,10 @@ use std::ops::ControlFlow;
 use std::rc::Rc;
 
 use models::interface::exchanges::{Exchanges, Turn};
-use scenarios::runner::{Panics, RunRequest};
 use scenarios::format::schema::Scenario;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::driver::named_trace;
+use scenarios::runner::{Panics, RunRequest};
 use sim_core::collections::FxIndexMap;
 use sim_core::engine::nodes::any_node::{AnyMessage, AnyNode, AnyTimer};
 use sim_core::engine::nodes::dispatch::{EngineNode, NodeInput};

@@ -198,26 +198,42 @@ impl Line {
     }
 }
 
-pub fn whos<'a>(lines: &[&'a Line]) -> Parties<'a> {
+/// Returns the parties at which the lines happen.
+pub fn actors_of<'a>(lines: &[&'a Line]) -> Parties<'a> {
     lines.iter().map(|line| &*line.who).collect()
 }
 
-pub fn peers<'a>(lines: &[&'a Line]) -> Parties<'a> {
+/// Returns the other parties of the lines: the receiver of a send, and the sender of an arrival or a loss.
+pub fn peers_of<'a>(lines: &[&'a Line]) -> Parties<'a> {
     lines.iter().map(|line| &*line.peer).collect()
 }
 
 /// Groups lines by a key, in the order in which the keys first occur.
-pub fn grouped<'a, K: Hash + Eq>(lines: &[&'a Line], key: &dyn Fn(&'a Line) -> K) -> Vec<Vec<&'a Line>> {
+pub fn group_by<'a, K: Hash + Eq>(lines: &[&'a Line], key: &dyn Fn(&'a Line) -> K) -> Vec<Vec<&'a Line>> {
     let mut groups: FxIndexMap<K, Vec<&Line>> = FxIndexMap::default();
     lines.iter().for_each(|line| groups.entry(key(line)).or_default().push(line));
     groups.into_values().collect()
 }
 
 /// Returns the `count` largest groups, largest first. Of equal ones, the earlier comes first.
-pub fn largest(mut groups: Vec<Vec<&Line>>, count: usize) -> Vec<Vec<&Line>> {
+pub fn keep_largest(mut groups: Vec<Vec<&Line>>, count: usize) -> Vec<Vec<&Line>> {
     groups.sort_by_key(|group| usize::MAX - group.len());
     groups.truncate(count);
     groups
+}
+
+/// Groups lines by a key, and returns the `count` largest groups in the order of [`keep_largest`].
+pub fn largest_groups<'a, K: Hash + Eq>(
+    lines: &[&'a Line],
+    key: &dyn Fn(&'a Line) -> K,
+    count: usize,
+) -> Vec<Lines<'a>> {
+    keep_largest(group_by(lines, key), count)
+}
+
+/// Returns the lines with the most common key.
+pub fn largest_group<'a, K: Hash + Eq>(lines: &[&'a Line], key: &dyn Fn(&'a Line) -> K) -> Option<Lines<'a>> {
+    largest_groups(lines, key, 1).pop()
 }
 
 /// Returns the first of `sends` to each receiver.
@@ -227,6 +243,6 @@ pub fn first_to_each<'a>(sends: impl Iterator<Item = &'a Line>) -> Vec<&'a Line>
 }
 
 /// Returns the first and the last line of a group.
-pub fn ends<'a>(group: &[&'a Line]) -> (&'a Line, &'a Line) {
+pub fn first_and_last<'a>(group: &[&'a Line]) -> (&'a Line, &'a Line) {
     (group[0], group[group.len() - 1])
 }

@@ -25,7 +25,10 @@ use sim_core::{SimDuration, Terminology, Time, Value};
 
 use answers::Habits;
 pub use faults::is_crash;
-pub use line::{Event, Hop, Line, Lines, Parties, Party, ends, first_to_each, grouped, largest, peers, whos};
+pub use line::{
+    Event, Hop, Line, Lines, Parties, Party, actors_of, first_and_last, first_to_each, group_by,
+    keep_largest, largest_group, largest_groups, peers_of,
+};
 use relays::Relays;
 pub use relays::Service;
 pub use states::{Belief, Probe, StateChange, States, is_nothing, view};

@@ -5,9 +5,9 @@ use std::rc::Rc;
 
 use models::interface::StateView;
 use models::interface::exchanges::Wait;
-use scenarios::runner::{Panics, RunRequest};
 use scenarios::format::schema::Scenario;
 use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{Panics, RunRequest};
 use sim_core::engine::nodes::any_node::AnyNode;
 use sim_core::observers::recording::{Field, StateSnapshot};
 use sim_core::{Peer, Time};
@@ -85,7 +85,8 @@ impl Index<'_> {
     pub fn probe<'p>(&self, subject: &Subject, at: Time, nodes: &[&'p Party]) -> Vec<Probe<'p>> {
         let model = self.scenario.model.get();
         let loaded = ValidScenario::bare(self.scenario.clone());
-        let mut run = RunRequest::new(&loaded, self.record.seed).panics(Panics::Record).without_samples().start();
+        let mut run =
+            RunRequest::new(&loaded, self.record.seed).panics(Panics::Record).without_samples().start();
         run.advance(at);
         let probe = |node: &&'p Party| {
             let state = run.world().states().get(node.id)?;

@@ -15,7 +15,7 @@ use crate::explain::detectors::outages::{
 use crate::explain::detectors::reports;
 use crate::explain::detectors::safety::entries;
 use crate::explain::findings::{Leadership, Report};
-use crate::explain::index::{Line, Parties, whos};
+use crate::explain::index::{Line, Parties, actors_of};
 use crate::explain::story::Story;
 use crate::explain::trail::Trail;
 
@@ -48,7 +48,7 @@ pub fn failed_operations<'a>(case: &Case<'a>, story: &mut Story<'a>) {
     example(case, story, main.example);
     let has_hot_keys = story.consider(hot_keys::hot_keys(case, main.example).unwrap_or_default());
     if !has_hot_keys && !is_leaderless && !point.is_lost() {
-        overload(case, story, case.trouble(), &whos(&main.points));
+        overload(case, story, case.trouble(), &actors_of(&main.points));
     }
 }
 
@@ -81,7 +81,7 @@ pub fn slow_operations<'a>(case: &Case<'a>, story: &mut Story<'a>) {
         story.consider(waits::round_trips(slowness.example));
         story.consider(waits::waits(case, slowness.example));
         example(case, story, slowness.example);
-        blamed = whos(&slowness.starts);
+        blamed = actors_of(&slowness.starts);
     }
     overload(case, story, case.trouble(), &blamed);
     losses(case, story, Rank::Detail, case.trouble());
@@ -121,7 +121,7 @@ pub fn frequent_mark<'a>(case: &Case<'a>, story: &mut Story<'a>, name: &str) {
     let lines = case.unhealthy();
     let marks = Vec::from_iter(case.run.lines.iter().filter(|line| line.is_mark() && line.name == name));
     let Some(&first) = marks.first() else { return plain_metric(case, story, lines) };
-    let blamed = whos(&marks);
+    let blamed = actors_of(&marks);
     story.consider([Candidate::cause(Report::Marks(marks)), reports::remark(Rank::Key, first)]);
     story.consider(trends::way_to_mark(case, first));
     overload(case, story, lines, &blamed);

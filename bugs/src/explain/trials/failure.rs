@@ -2,9 +2,9 @@
 
 use checks::consistency::workloads::effects::call_value;
 use checks::verdict::Verdict;
-use scenarios::runner::failure::{FailureId, Strictness};
 use scenarios::format::schema::Scenario;
 use scenarios::runner::Outcome;
+use scenarios::runner::failure::{FailureId, Strictness};
 use scenarios::runner::verdicts::{CheckResult, run_checks};
 use serde::Serialize;
 use sim_core::records::Record;

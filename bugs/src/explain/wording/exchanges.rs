@@ -8,7 +8,7 @@ use super::phrases::{at, call, counted, from_each, if_lost, kinds, names, outcom
 use super::reports::remark;
 use crate::explain::case::Case;
 use crate::explain::findings::{Exchange, Pass, Served};
-use crate::explain::index::{Index, Line, Lines, Service, peers};
+use crate::explain::index::{Index, Line, Lines, Service, peers_of};
 
 /// Maximum number of characters for the messages of one operation, unless the two most telling have more.
 const TURNS_MAX: usize = 360;
@@ -130,10 +130,10 @@ fn turn<'a>(run: &'a Index<'_>, group: &[&'a Line], reply: Option<&Line>) -> Par
         if run.answer(line).is_some_and(is_late) { (String::new(), line) } else { outcome(run, line) };
     let (lost, others): (Lines<'_>, Lines<'_>) = group[1..].iter().partition(|sent| run.loss(sent).is_some());
     if !others.is_empty() {
-        rest += &format!("; sends one to {} too", names(peers(&others)));
+        rest += &format!("; sends one to {} too", names(peers_of(&others)));
     }
     if !lost.is_empty() {
-        rest += &format!("; sends one to {} in vain", names(peers(&lost)));
+        rest += &format!("; sends one to {} in vain", names(peers_of(&lost)));
     }
     Part { line, act: format!("sends {line} to {}", line.peer), rest, cited: [&[end], &group[1..]].concat() }
 }
@@ -158,7 +158,7 @@ fn reply_of<'a>(run: &Index<'_>, served: &Served<'a>, line: &'a Line, shown: &[&
     rest += &if_lost(run, line);
     // After a single message, the sentence already says who has answered.
     if !served.answers.is_empty() && served.turns.iter().any(|group| group.len() > 1) {
-        rest += &format!(", after it has heard from {}", names(peers(&served.answers)));
+        rest += &format!(", after it has heard from {}", names(peers_of(&served.answers)));
         cited.extend(&served.answers);
     }
     Part { line, act, rest, cited }

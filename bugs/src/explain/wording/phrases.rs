@@ -13,7 +13,7 @@ use sim_core::types::number::{duration, whole};
 use sim_core::{Call, SimDuration, Time, Value};
 
 use crate::explain::case::Case;
-use crate::explain::index::{Event, Index, Line, Parties, ends, grouped, peers};
+use crate::explain::index::{Event, Index, Line, Parties, first_and_last, group_by, peers_of};
 use crate::explain::trail::Trail;
 
 /// Maximum number of characters of a value, of a message, and of a log's line.
@@ -101,7 +101,7 @@ pub fn any_of(nodes: &Parties<'_>) -> String {
 
 /// Quotes the distinct names of marks or messages.
 pub fn kinds(lines: &[&Line]) -> String {
-    names(grouped(lines, &|line| line.name).iter().map(|group| quoted(group[0].name)))
+    names(group_by(lines, &|line| line.name).iter().map(|group| quoted(group[0].name)))
 }
 
 /// Returns nodes and a verb that agrees with them: `n0 sends`, `n0 and n1 send`.
@@ -128,7 +128,7 @@ pub fn counted(count: usize, noun: &str) -> String {
 
 /// Returns `at 1.000 s`, or `12 times from 1.000 s to 2.000 s`.
 pub fn during(lines: &[&Line]) -> String {
-    match ends(lines) {
+    match first_and_last(lines) {
         (first, last) if first.at == last.at => format!("at {}", at(first.at)),
         (first, last) => format!("{} from {} to {}", times(lines.len()), at(first.at), at(last.at)),
     }
@@ -232,15 +232,15 @@ fn oddity(run: &Index<'_>, arrival: &Line) -> String {
 pub fn from_each(run: &Index<'_>, arrivals: &[&Line]) -> String {
     /// Maximum number of different texts.
     const TEXTS_MAX: usize = 2;
-    let groups = grouped(arrivals, &|line| &*line.text);
+    let groups = group_by(arrivals, &|line| &*line.text);
     let part = |same: &Vec<&Line>| {
         let odd = same.iter().map(|arrival| oddity(run, arrival)).find(|note| !note.is_empty());
-        let note = odd.filter(|_| peers(same).len() == 1).unwrap_or_default();
-        format!("{} from {}{note}", same[0], names(peers(same)))
+        let note = odd.filter(|_| peers_of(same).len() == 1).unwrap_or_default();
+        format!("{} from {}{note}", same[0], names(peers_of(same)))
     };
     let mut parts = Vec::from_iter(groups.iter().take(TEXTS_MAX).map(part));
     if groups.len() > TEXTS_MAX {
-        parts.push(format!("more from {}", names(peers(&groups[TEXTS_MAX..].concat()))));
+        parts.push(format!("more from {}", names(peers_of(&groups[TEXTS_MAX..].concat()))));
     }
     parts.join(", and ")
 }
@@ -277,7 +277,7 @@ pub fn outcome<'a>(run: &'a Index<'_>, sent: &'a Line) -> (String, &'a Line) {
 
 /// Quotes the distinct marks, each with the line that its node logs next or with its declared meaning.
 pub fn glossed(run: &Index<'_>, marks: &[&Line]) -> String {
-    names(grouped(marks, &|mark| mark.name).iter().map(|group| group[0]).map(|mark| {
+    names(group_by(marks, &|mark| mark.name).iter().map(|group| group[0]).map(|mark| {
         let log = run.after(mark).first().filter(|next| next.event == Event::Log).map(Line::to_string);
         let gloss = log.or(run.terminology.meaning_of(mark.name).map(String::from));
         gloss.map_or_else(|| mark.to_string(), |gloss| format!("{mark} ({gloss})"))

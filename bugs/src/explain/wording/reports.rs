@@ -10,7 +10,7 @@ use super::phrases::{
 };
 use crate::explain::case::Case;
 use crate::explain::findings::Report;
-use crate::explain::index::{Index, Line, peers, whos};
+use crate::explain::index::{Index, Line, actors_of, peers_of};
 
 pub fn word(case: &Case<'_>, finding: &Report<'_>) -> Sentence {
     let run = case.run;
@@ -28,7 +28,7 @@ pub fn word(case: &Case<'_>, finding: &Report<'_>) -> Sentence {
             let text = findings::operation(run.record, *operation, *sought).text;
             let mut sentence = Sentence::new(Kind::Operation, text, lines);
             if !answers.is_empty() {
-                sentence.add(format!(", after it has heard from {}", names(peers(answers))), answers);
+                sentence.add(format!(", after it has heard from {}", names(peers_of(answers))), answers);
             }
             sentence
         }
@@ -36,15 +36,20 @@ pub fn word(case: &Case<'_>, finding: &Report<'_>) -> Sentence {
             let first = attempts[0];
             let fate =
                 if attempts.len() > 1 { format!(", {}", during(attempts)) } else { if_lost(run, first) };
-            let text =
-                format!("{} sends {} to {}{fate}", first.who, call(run, *operation), names(peers(attempts)));
+            let text = format!(
+                "{} sends {} to {}{fate}",
+                first.who,
+                call(run, *operation),
+                names(peers_of(attempts))
+            );
             Sentence::new(Kind::Message, text, attempts).citing(&[begin])
         }
         Report::Reply(reply) => {
             message(format!("{} {} to {}", reply.who, replies(run, reply), reply.peer), reply)
         }
         Report::Marks(marks) => {
-            let text = format!("{} {} {}", they(&whos(marks), "report"), glossed(run, marks), during(marks));
+            let text =
+                format!("{} {} {}", they(&actors_of(marks), "report"), glossed(run, marks), during(marks));
             Sentence::new(Kind::Mark, text, marks)
         }
         Report::Remark(mark) => remark(run, mark),
@@ -135,9 +140,9 @@ fn sends(run: &Index<'_>, group: &[&Line]) -> Sentence {
     if let [_, .., last] = group {
         let more = &group[1..];
         let fate = if run.arrival(first).is_some() { "" } else { " in vain" };
-        let sending = format!("{} {} more{fate}", they(&whos(more), "send"), more.len());
+        let sending = format!("{} {} more{fate}", they(&actors_of(more), "send"), more.len());
         let when = if more.len() == 1 { " at" } else { ", until" };
-        sentence.add(format!(". {sending} to {}{when} {}", names(peers(more)), at(last.at)), more);
+        sentence.add(format!(". {sending} to {}{when} {}", names(peers_of(more)), at(last.at)), more);
     }
     sentence
 }
@@ -154,7 +159,7 @@ fn actions(run: &Index<'_>, group: &[&Line]) -> Sentence {
     let first = group[0];
     let mut text = format!("{} {}", first.who, run.terminology.action_of(first.name).unwrap_or_default());
     if group.len() > 1 {
-        text += &format!(". That happens {}, on {}", during(group), names(whos(group)));
+        text += &format!(". That happens {}, on {}", during(group), names(actors_of(group)));
     }
     Sentence::new(Kind::Action, text, group).dated()
 }

@@ -86,7 +86,9 @@ impl TimelineEditor {
             }
         }
         let mut scenario = match reduced {
-            Some(from) if !is_reseeded && rng.chance(0.15) => timeline.into_reseeded_scenario(from, new_seed(rng)),
+            Some(from) if !is_reseeded && rng.chance(0.15) => {
+                timeline.into_reseeded_scenario(from, new_seed(rng))
+            }
             _ => timeline.into_scenario(),
         };
         if rng.chance(0.2) {

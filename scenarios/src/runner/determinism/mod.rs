@@ -15,9 +15,9 @@ use crate::format::capsule::Capsule;
 use crate::format::limits;
 use crate::format::schema::{Scenario, registry};
 use crate::format::validated::ValidScenario;
-use crate::runner::{Panics, RunRequest, attempt};
 use crate::runner::panics::catch;
 use crate::runner::runtime::warmed;
+use crate::runner::{Panics, RunRequest, attempt};
 pub use events::Difference;
 use events::{Comparer, Recorder};
 use handlers::{DivergentCall, HandlerLog};
@@ -123,7 +123,8 @@ pub fn sample(loaded: &ValidScenario, seed: u64) -> Result<(), Nondeterminism> {
     }
     let mut limited = ValidScenario::bare(loaded.scenario.clone());
     let events = &mut limited.scenario.run.limits.events;
-    let sampled = if loaded.scenario.model.external().is_some() { EXTERNAL_SAMPLE_EVENTS } else { SAMPLE_EVENTS };
+    let sampled =
+        if loaded.scenario.model.external().is_some() { EXTERNAL_SAMPLE_EVENTS } else { SAMPLE_EVENTS };
     *events = Some(events.map_or(sampled, |limit| limit.min(sampled)));
     conclude(loaded, seed, evidence(&limited, seed))
 }
@@ -210,7 +211,8 @@ impl<'a> Baseline<'a> {
     /// Runs once more, and returns the first handler and the first event that differ.
     fn repeat(&self) -> (Option<DivergentCall>, Option<Difference>) {
         let mut both = (Comparer::new(&self.events), HandlerLog::new(self.window.clone()));
-        let record = RunRequest::new(self.loaded, self.seed).panics(Panics::Record).observer(&mut both).record();
+        let record =
+            RunRequest::new(self.loaded, self.seed).panics(Panics::Record).observer(&mut both).record();
         let (events, mut handlers) = both;
         handlers.finish(&record);
         (self.handlers.first_divergence(&handlers, &self.record), events.difference())

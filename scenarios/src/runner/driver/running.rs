@@ -48,7 +48,8 @@ impl<'a> Run<'a> {
             plan,
             world: setup(&plan).build(groups),
             sampler: plan.sampler(),
-            invariants: has_invariants.then(|| model.runnable().erased_invariants(&scenario.cluster.machines())),
+            invariants: has_invariants
+                .then(|| model.runnable().erased_invariants(&scenario.cluster.machines())),
             stop: stop_at(scenario),
             has_begun: false,
             has_ended: false,

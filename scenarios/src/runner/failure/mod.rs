@@ -67,7 +67,11 @@ impl FailureId {
 
 impl fmt::Display for FailureId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.anomaly.is_empty() { f.write_str(&self.check) } else { write!(f, "{}, {}", self.check, self.anomaly) }
+        if self.anomaly.is_empty() {
+            f.write_str(&self.check)
+        } else {
+            write!(f, "{}, {}", self.check, self.anomaly)
+        }
     }
 }
 

@@ -131,7 +131,7 @@ impl<'a> FailureOracle<'a> {
             FailureOracle {
                 seed,
                 target: wanted,
-strictness: if is_linearizability { Strictness::Check } else { Strictness::Anomaly },
+                strictness: if is_linearizability { Strictness::Check } else { Strictness::Anomaly },
                 is_aggregate: is_figure,
                 is_safety,
                 is_costly: loaded.scenario.model.external().is_some(),

@@ -22,7 +22,7 @@ use sim_core::{Crash, Describe, Fingerprint, Observer, Ratio, SimDuration, Targe
 use super::{scenarios, shortened, valid};
 use crate::format::schema::Scenario;
 use crate::format::validated::ValidScenario;
-use crate::runner::{RunOptions, run, RunRequest};
+use crate::runner::{RunOptions, RunRequest, run};
 
 /// An observer that hashes all inputs and effects of nodes and clients, with their times, and the disks that nodes boot
 /// from. Ignores the fault events themselves and the order of simultaneous events.

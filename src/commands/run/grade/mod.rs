@@ -10,9 +10,9 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, ValueHint};
-use scenarios::runner::{RunRequest};
 use scenarios::format::input::read;
 use scenarios::format::validated::ValidScenario;
+use scenarios::runner::RunRequest;
 use scenarios::teaching::{Judgement, Referee};
 use sim_core::SimDuration;
 
@@ -79,8 +79,7 @@ fn judge(referee: &Referee, loaded: &ValidScenario, max_time: SimDuration) -> Re
         return Ok(referee.refuse(broken_rules));
     }
     let ends = StopConditions { longest: Some(Duration::from_nanos(max_time.0)), stop: None };
-    match with_progress(loaded, ends, |pulse| RunRequest::new(loaded, seed).pulse(pulse).outcome_and_part())
-    {
+    match with_progress(loaded, ends, |pulse| RunRequest::new(loaded, seed).pulse(pulse).outcome_and_part()) {
         (outcome, None) => Ok(referee.judge(loaded, seed, &outcome.checks)),
         (_, Some(_)) => Err(format!("the run exceeded --max-time {max_time} or the available memory")),
     }

@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::explain::candidate::{Candidate, Rank};
 use crate::explain::case::Case;
 use crate::explain::findings::Leadership;
-use crate::explain::index::{Index, Line, Lines, Parties, ends, grouped, largest, whos};
+use crate::explain::index::{
+    Index, Line, Lines, Parties, actors_of, first_and_last, group_by, largest_group, largest_groups,
+};
 
 /// Why leaders lose their role among `lines`.
 pub fn depositions<'a>(case: &Case<'a>, lines: &'a [Line]) -> Vec<Candidate<'a>> {
@@ -28,9 +30,7 @@ pub fn depositions<'a>(case: &Case<'a>, lines: &'a [Line]) -> Vec<Candidate<'a>>
     }
     if let Some(disruption) = disruptors(run, lines, &changes, &all) {
         found.extend(disruption);
-    } else if let Some(same) =
-        largest(grouped(&all, &|line| run.cause(line).map(|handler| handler.name)), 1).pop()
-    {
+    } else if let Some(same) = largest_group(&all, &|line| run.cause(line).map(|handler| handler.name)) {
         found.push(Candidate::cause(Leadership::Depositions { all, example: same[0] }));
     }
     found
@@ -44,17 +44,17 @@ fn disruptors<'a>(
     depositions: &[&'a Line],
 ) -> Option<Vec<Candidate<'a>>> {
     let epoch = |line: &Line| line.status().map(|status| status.epoch);
-    let firsts = BTreeMap::from_iter(grouped(changes, &epoch).iter().map(|same| (epoch(same[0]), same[0])));
+    let firsts = BTreeMap::from_iter(group_by(changes, &epoch).iter().map(|same| (epoch(same[0]), same[0])));
     // The candidacy that began the epoch in which a leader steps down.
     let origin = |end: &Line| {
         let first = firsts.get(&epoch(end)).copied();
         first.filter(|first| first.who != end.who && first.campaigns() && epoch(end) > Some(0))
     };
     let origins = Vec::from_iter(depositions.iter().filter_map(|end| origin(end)));
-    let mut frequent = largest(grouped(&origins, &|line| line.who.id), 3);
+    let mut frequent = largest_groups(&origins, &|line| line.who.id, 3);
     frequent.retain(|own| own.len() * 5 >= depositions.len());
     let frequent = frequent.concat();
-    let nodes = whos(&frequent);
+    let nodes = actors_of(&frequent);
     let examples = depositions
         .iter()
         .filter_map(|end| Some((origin(end).filter(|first| nodes.contains(&*first.who))?, *end)));
@@ -81,7 +81,7 @@ fn silent_leaders<'a>(
     nodes: Parties<'a>,
     candidacies: &[&'a Line],
 ) -> Option<Candidate<'a>> {
-    let (from, until) = ends(candidacies);
+    let (from, until) = first_and_last(candidacies);
     let mut leads = BTreeMap::new();
     let mut sends = Vec::new();
     for line in run.before(until) {
@@ -92,7 +92,7 @@ fn silent_leaders<'a>(
             sends.push(line);
         }
     }
-    let most = largest(grouped(&sends, &|sent| sent.peer.id), 1).pop()?.len();
+    let most = largest_group(&sends, &|sent| sent.peer.id)?.len();
     sends.retain(|sent| nodes.contains(&*sent.peer));
     let usual = Some(most).filter(|most| sends.len() * 10 < *most);
     let few_arrive = sends.iter().filter_map(|sent| run.arrival(sent)).count() * 2 < sends.len();

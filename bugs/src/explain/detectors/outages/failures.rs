@@ -6,7 +6,7 @@ use super::waits::failing_call;
 use crate::explain::candidate::{Candidate, Rank};
 use crate::explain::case::Case;
 use crate::explain::findings::{Ending, Failing};
-use crate::explain::index::{Event, Index, Line, Lines, grouped, largest};
+use crate::explain::index::{Event, Index, Line, Lines, group_by, largest_group, largest_groups};
 use crate::explain::trail::Trail;
 
 /// A sample of the successful operations, with which the failed ones are compared.
@@ -25,12 +25,12 @@ pub struct Mode<'a> {
 impl<'a> Healthy<'a> {
     pub fn of(run: &'a Index<'a>) -> Healthy<'a> {
         let entries = &run.record.history.entries;
-        let trails =
-            Trail::sample(run, &Vec::from_iter((0..entries.len()).filter(|index| entries[*index].is_ok())));
-        let marks = Vec::from_iter(trails.iter().flat_map(|trail| trail.select(Line::is_mark)));
-        let common =
-            grouped(&marks, &|mark| mark.name).into_iter().filter(|same| same.len() * 2 > trails.len());
-        Healthy { routine: common.map(|same| same[0].name).collect(), trails }
+        let successes: Vec<usize> = (0..entries.len()).filter(|index| entries[*index].is_ok()).collect();
+        let trails = Trail::sample(run, &successes);
+        let marks: Lines<'a> = trails.iter().flat_map(|trail| trail.select(Line::is_mark)).collect();
+        let mut by_name = group_by(&marks, &|mark| mark.name);
+        by_name.retain(|marks| marks.len() * 2 > trails.len());
+        Healthy { routine: by_name.iter().map(|marks| marks[0].name).collect(), trails }
     }
 
     fn is_telling(&self, run: &Index<'_>, line: &Line) -> bool {
@@ -51,7 +51,7 @@ pub fn modes<'a>(case: &Case<'a>, healthy: &Healthy<'a>) -> Vec<Mode<'a>> {
         let index = points.iter().position(|point| *point == same[0]).unwrap_or(0);
         Mode { points: same, example: &case.witnesses[index] }
     };
-    let common = largest(grouped(&points, &kind_of), 2).into_iter();
+    let common = largest_groups(&points, &kind_of, 2).into_iter();
     common.filter(|same| same.len() * 20 >= points.len()).map(mode).collect()
 }
 
@@ -73,8 +73,10 @@ fn point_of<'a>(run: &'a Index<'a>, trail: &Trail<'a>, healthy: &Healthy<'a>) ->
     let marked = marks.find(|mark| healthy.is_telling(run, mark) && !gives_up(mark));
     let marked = marked.filter(|mark| lost.is_none_or(|lost| *mark < lost || lost.peer.id.is_client()));
     // Retries visit the same nodes again, so the deepest node is the last one to be visited for the first time.
-    let deepest =
-        || grouped(&trail.select(brings), &|arrival| arrival.who.group).pop().map(|visits| visits[0]);
+    let deepest = || {
+        let visits_by_group = group_by(&trail.select(brings), &|arrival| arrival.who.group);
+        visits_by_group.last().map(|visits| visits[0])
+    };
     marked.or(lost).or_else(|| failing_call(run, trail)).or_else(deepest).unwrap_or(trail.lines[0])
 }
 
@@ -86,14 +88,19 @@ pub fn outage<'a>(case: &Case<'a>) -> Option<(Candidate<'a>, &'a [Line])> {
     let succeeds = |line: &&Line| {
         line.event == Event::Completed && line.operation.is_some_and(|index| entries[index as usize].is_ok())
     };
-    let bounds = Vec::from_iter(
-        [&run.lines[0]].into_iter().chain(run.lines.iter().filter(succeeds)).chain([run.last()]),
-    );
-    let begun = |line: &Line| failed.partition_point(|index| entries[*index].invoked < line.at);
-    let inside = |pair: &&[&Line]| begun(pair[1]) - begun(pair[0]);
-    let pair = bounds.windows(2).max_by_key(inside).filter(|pair| inside(pair) * 3 >= failed.len().max(9))?;
-    let finding = Failing::Outage { from: pair[0], until: pair[1], is_over: succeeds(&pair[1]) };
-    Some((Candidate::new(Rank::Key, finding), run.between(pair[0], pair[1])))
+    let mut bounds = vec![&run.lines[0]];
+    bounds.extend(run.lines.iter().filter(succeeds));
+    bounds.push(run.last());
+    let failures_before = |line: &Line| failed.partition_point(|index| entries[*index].invoked < line.at);
+    let failures_in = |gap: &[&Line]| failures_before(gap[1]) - failures_before(gap[0]);
+    let gap = bounds.windows(2).max_by_key(|gap| failures_in(gap))?;
+    if failures_in(gap) * 3 < failed.len().max(9) {
+        return None;
+    }
+    let from = gap[0];
+    let until = gap[1];
+    let finding = Failing::Outage { from, until, is_over: succeeds(&until) };
+    Some((Candidate::new(Rank::Key, finding), run.between(from, until)))
 }
 
 pub fn failure<'a>(case: &Case<'a>, mode: &Mode<'a>, healthy: &Healthy<'a>) -> Candidate<'a> {
@@ -127,18 +134,23 @@ pub fn skipped_call<'a>(
 ) -> Option<(Candidate<'a>, [&'a Line; 2])> {
     let run = case.run;
     let point = mode.points[0];
-    let trail = Some(mode.example).filter(|trail| !trail.carriers.is_empty())?;
-    let answer =
-        run.answer(run.cause(point).filter(|sent| sent.is_call())?).filter(|answer| *answer < trail.end)?;
+    let trail = mode.example;
+    if trail.carriers.is_empty() {
+        return None;
+    }
+    let call = run.cause(point).filter(|sent| sent.is_call())?;
+    let answer = run.answer(call).filter(|answer| *answer < trail.end)?;
     let is_skipped = |call: &Line| {
         call.is_call()
             && call.who.group == point.who.group
             && trail.carriers.iter().all(|own| own.peer.group != call.peer.group)
     };
-    let calls =
-        Vec::from_iter(healthy.trails.iter().filter_map(|other| other.select(is_skipped).first().copied()));
-    let usual =
-        largest(grouped(&calls, &Line::hop), 1).pop().filter(|same| same.len() * 2 > healthy.trails.len())?;
+    let first_skipped = |other: &Trail<'a>| other.select(is_skipped).first().copied();
+    let calls: Lines<'a> = healthy.trails.iter().filter_map(first_skipped).collect();
+    let usual = largest_group(&calls, &Line::hop)?;
+    if usual.len() * 2 <= healthy.trails.len() {
+        return None;
+    }
     let lines = [answer, usual[0]];
     let finding = Failing::SkippedCall { operation: trail.operation, answer, begin: trail.lines[0], usual };
     Some((Candidate::cause(finding), lines))

@@ -7,7 +7,7 @@ use sim_core::{Entry, Key};
 use crate::explain::candidate::{Candidate, Rank};
 use crate::explain::case::Case;
 use crate::explain::findings::Failing;
-use crate::explain::index::{Event, Index, Line, Lines, grouped};
+use crate::explain::index::{Event, Index, Line, Lines, group_by};
 use crate::explain::trail::Trail;
 
 /// Maximum number of operations before a crash among which an interrupted one is sought.
@@ -55,7 +55,12 @@ fn interrupted<'a>(run: &'a Index<'a>, trail: &Trail<'a>, down: &'a Line) -> Opt
     let own = trail.carriers.iter().filter(|sent| sent.who == down.who);
     let (before, after): (Lines<'a>, Lines<'a>) = own.partition(|sent| **sent < down);
     let next = after.first().copied();
-    let last = grouped(&before, &|sent| sent.name).pop().filter(|_| trail.end > down || next.is_some())?[0];
+    let is_interrupted = trail.end > down || next.is_some();
+    if !is_interrupted {
+        return None;
+    }
+    let last_kind = group_by(&before, &|sent| sent.name).pop()?;
+    let last = last_kind[0];
     let finding =
         Failing::Interrupted { operation: trail.operation, begin: trail.lines[0], down, last, next };
     Some([Candidate::cause(finding)].into_iter().chain(recovery(run, key, down)).collect())
@@ -63,8 +68,8 @@ fn interrupted<'a>(run: &'a Index<'a>, trail: &Trail<'a>, down: &'a Line) -> Opt
 
 fn recovery<'a>(run: &'a Index<'a>, key: Key, down: &'a Line) -> Option<Candidate<'a>> {
     let is_new = |entry: &Entry| entry.operation.key == Some(key) && entry.invoked > down.at && entry.is_ok();
-    let mut ends = run.after(down).iter().filter(|line| line.event == Event::Completed);
-    let success = ends.find(|line| {
+    let mut completions = run.after(down).iter().filter(|line| line.event == Event::Completed);
+    let success = completions.find(|line| {
         line.operation.is_some_and(|index| is_new(&run.record.history.entries[index as usize]))
     })?;
     let back = run.restart_after(down)?;

@@ -3,7 +3,7 @@
 use crate::explain::candidate::Candidate;
 use crate::explain::case::Case;
 use crate::explain::findings::Leadership;
-use crate::explain::index::{Event, Index, Line, Parties, Party, grouped, peers, whos};
+use crate::explain::index::{Event, Index, Line, Lines, Parties, Party, actors_of, group_by, peers_of};
 use crate::explain::trail::Trail;
 
 /// Maximum number of distinct answers to candidates that a finding quotes.
@@ -15,14 +15,15 @@ pub fn lack_of_leader<'a>(case: &Case<'a>, lines: &'a [Line], example: &Trail<'a
         return Vec::new();
     }
     // A leader or an election that no failed operation has met is no cause.
-    let visits = |trail: &Trail<'a>| trail.select(|line| line.is_request() || line.is_arrival());
-    let met = Vec::from_iter(case.witnesses.iter().flat_map(visits));
+    let visits_of = |trail: &Trail<'a>| trail.select(|line| line.is_request() || line.is_arrival());
+    let visits: Lines<'a> = case.witnesses.iter().flat_map(visits_of).collect();
     let minority = minority(case, example);
-    let cut_off = whos(&met).into_iter().find_map(|node| cut_off_leader(case.run, node, lines));
-    let is_met =
-        |line: &Line| line.campaigns() && met.iter().any(|own| own.is_request() && own.who == line.who);
-    let matters = minority.is_none() || lines.iter().any(is_met);
-    let elections = failed_elections(case.run, lines).filter(|_| matters);
+    let cut_off = actors_of(&visits).into_iter().find_map(|node| cut_off_leader(case.run, node, lines));
+    let is_visited_candidate = |line: &Line| {
+        line.campaigns() && visits.iter().any(|visit| visit.is_request() && visit.who == line.who)
+    };
+    let elections_matter = minority.is_none() || lines.iter().any(is_visited_candidate);
+    let elections = if elections_matter { failed_elections(case.run, lines) } else { None };
     [minority, cut_off, elections].into_iter().flatten().collect()
 }
 
@@ -35,27 +36,33 @@ fn followers<'a>(run: &'a Index<'a>, leader: &Party) -> Parties<'a> {
 /// A write, which an elected leader has accepted, reaches no majority before the operation ends.
 fn minority<'a>(case: &Case<'a>, trail: &Trail<'a>) -> Option<Candidate<'a>> {
     let run = case.run;
-    let request = trail.request.filter(|_| !trail.is_read())?;
-    let status = run.status_line(request).filter(|status| status.leads())?;
-    run.terminology.role_names().find(|role| run.terminology.class_of(role).is_in_election())?;
-    let followers = followers(run, &request.who);
-    let since = run.between(request, trail.end).iter();
-    let at_followers = since.filter(|line| followers.contains(&*line.who) && run.cause(line) > Some(request));
-    let loss = at_followers.clone().find(|line| line.is_lost() && line.peer == request.who)?;
-    let reaches = |line: &&Line| {
-        line.is_request() && line.operation == request.operation
-            || line.is_arrival() && line.peer == request.who
-    };
-    let reached = Vec::from_iter([request].into_iter().chain(at_followers.filter(reaches)));
-    let holders = whos(&reached);
-    // Squall does not know which nodes vote. A leader that acknowledges the write without the others had its quorum.
-    let is_new = |line: &Line| line.is_arrival() && line.peer == request.who && !holders.contains(&*line.who);
-    let has_quorum = trail.reply.is_some_and(|reply| !run.between(request, reply).iter().any(is_new));
-    if holders.len() * 2 > followers.len() + 1 || has_quorum {
+    let request = trail.request?;
+    let terminology = &run.terminology;
+    let has_elections = terminology.role_names().any(|role| terminology.class_of(role).is_in_election());
+    if trail.is_read() || !has_elections {
         return None;
     }
-    let sent_to = peers(&trail.onward(run));
-    let is_exact = holders.iter().all(|node| sent_to.contains(node) || node.id == request.who.id);
+    let status = run.status_line(request).filter(|status| status.leads())?;
+    let leader = &request.who;
+    let followers = followers(run, leader);
+    let is_at_follower = |line: &&Line| followers.contains(&*line.who) && run.cause(line) > Some(request);
+    let at_followers = run.between(request, trail.end).iter().filter(is_at_follower);
+    let loss = at_followers.clone().find(|line| line.is_lost() && line.peer == *leader)?;
+    let is_from_leader = |line: &Line| line.is_arrival() && line.peer == *leader;
+    let is_same_request = |line: &Line| line.is_request() && line.operation == request.operation;
+    let mut reached = vec![request];
+    reached.extend(at_followers.filter(|line| is_same_request(line) || is_from_leader(line)));
+    let holders = actors_of(&reached);
+    let has_majority = holders.len() * 2 > followers.len() + 1;
+    // Squall does not know which nodes vote. A leader that acknowledges the write without the others had its quorum.
+    let reaches_another = |line: &Line| is_from_leader(line) && !holders.contains(&*line.who);
+    let has_quorum =
+        trail.reply.is_some_and(|reply| !run.between(request, reply).iter().any(reaches_another));
+    if has_majority || has_quorum {
+        return None;
+    }
+    let sent_to = peers_of(&trail.onward(run));
+    let is_exact = holders.iter().all(|node| sent_to.contains(node) || node.id == leader.id);
     let lines = vec![request, trail.end, status, loss];
     let finding = Leadership::Minority { operation: trail.operation, lines, reached, followers, is_exact };
     Some(Candidate::cause(finding).blaming(case, Some(loss)))
@@ -64,22 +71,23 @@ fn minority<'a>(case: &Case<'a>, trail: &Trail<'a>) -> Option<Candidate<'a>> {
 /// A node leads throughout `span`, although it hears from no majority and loses messages.
 fn cut_off_leader<'a>(run: &'a Index<'a>, node: &Party, span: &'a [Line]) -> Option<Candidate<'a>> {
     let first = span.first()?;
-    let is_change = |line: &&Line| *line.who == *node && (line.status().is_some() || line.is_down());
-    let status = run
-        .before(span.last()?)
-        .iter()
-        .rfind(is_change)
-        .filter(|status| status.leads() && *status <= first)?;
+    let changes_status = |line: &&Line| *line.who == *node && (line.status().is_some() || line.is_down());
+    let status = run.before(span.last()?).iter().rfind(changes_status)?;
+    if !status.leads() || status > first {
+        return None;
+    }
     let followers = followers(run, node);
     let heard = &run.heard_by(node, span) & &followers;
-    let commits = |line: &Line| {
+    let hears_majority = 2 * (heard.len() + 1) > followers.len() + 1;
+    let loses_messages =
+        span.iter().any(|line| line.is_lost() && (*line.who == *node || *line.peer == *node));
+    let commits_new_write = |line: &Line| {
         let entry = line.operation.map(|index| &run.record.history.entries[index as usize]);
         let is_new_write =
             entry.is_some_and(|entry| entry.invoked > first.at && !entry.operation.call.is_read_only());
         is_new_write && *line.who == *node && matches!(line.event, Event::Reply { is_done: true, .. })
     };
-    let loses = span.iter().any(|line| line.is_lost() && (*line.who == *node || *line.peer == *node));
-    if 2 * (heard.len() + 1) > followers.len() + 1 || !loses || span.iter().any(commits) {
+    if hears_majority || !loses_messages || span.iter().any(commits_new_write) {
         return None;
     }
     let is_reached = |line: &&Line| {
@@ -99,16 +107,11 @@ pub fn failed_elections<'a>(run: &'a Index<'a>, lines: &'a [Line]) -> Option<Can
     if run.between(candidacies.first()?, last).iter().any(Line::leads) {
         return None;
     }
-    // A candidate may store its vote before it asks for others.
-    let synced = |handler| {
-        run.effects(handler).filter(|line| line.event == Event::Sync).filter_map(|sync| run.fate(sync))
-    };
-    let handlers = candidacies.iter().filter_map(|line| run.cause(line));
-    let steps = handlers.flat_map(|handler| synced(handler).chain([handler]));
-    let requests = Vec::from_iter(steps.flat_map(|step| run.effects(step)).filter(|line| line.is_send()));
-    let all = Vec::from_iter(requests.iter().rev().filter_map(|request| run.answer(request)));
-    let latest = Vec::from_iter(grouped(&all, &|answer| answer.who.id).iter().map(|own| own[0]));
-    let mut answers = grouped(&latest, &|answer| &*answer.text);
+    let requests = vote_requests(run, &candidacies);
+    let newest_first: Lines<'a> = requests.iter().rev().filter_map(|request| run.answer(request)).collect();
+    let by_voter = group_by(&newest_first, &|answer| answer.who.id);
+    let latest_answers: Lines<'a> = by_voter.iter().map(|answers| answers[0]).collect();
+    let mut answers = group_by(&latest_answers, &|answer| &*answer.text);
     answers.truncate(ANSWERS_MAX);
     let lost = requests.iter().filter_map(|request| run.loss(request)).collect();
     Some(Candidate::cause(Leadership::NoWinner {
@@ -118,4 +121,17 @@ pub fn failed_elections<'a>(run: &'a Index<'a>, lines: &'a [Line]) -> Option<Can
         lost,
         requests: requests.len(),
     }))
+}
+
+/// Returns the messages that nodes send when they stand for election.
+fn vote_requests<'a>(run: &'a Index<'a>, candidacies: &[&'a Line]) -> Lines<'a> {
+    let mut requests = Vec::new();
+    for handler in candidacies.iter().filter_map(|candidacy| run.cause(candidacy)) {
+        // A candidate may store its vote before it asks for others.
+        let syncs = run.effects(handler).filter(|line| line.event == Event::Sync);
+        for step in syncs.filter_map(|sync| run.fate(sync)).chain([handler]) {
+            requests.extend(run.effects(step).filter(|line| line.is_send()));
+        }
+    }
+    requests
 }

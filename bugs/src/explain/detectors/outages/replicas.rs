@@ -10,7 +10,8 @@ use crate::explain::case::Case;
 use crate::explain::detectors::reports;
 use crate::explain::findings::Replica;
 use crate::explain::index::{
-    Event, Index, Line, Lines, Parties, Party, Probe, StateChange, ends, grouped, is_nothing, largest,
+    Event, Index, Line, Lines, Parties, Party, Probe, StateChange, first_and_last, group_by, is_nothing,
+    keep_largest,
 };
 use crate::explain::subject::{BEHIND, samples};
 use crate::explain::trail::Trail;
@@ -33,10 +34,11 @@ pub fn accusations<'a>(case: &Case<'a>) -> Option<(Candidate<'a>, &'a Line)> {
     let run = case.run;
     let faulty = BTreeSet::from_iter(case.record.effective_faults().flat_map(|fault| &fault.targets));
     let wrong = Vec::from_iter(run.lines.iter().filter(|line| accused(run, line).is_some()));
-    let is_healthy = |line: &&Line| accused(run, line).is_some_and(|node| !faulty.contains(&node.id));
-    let groups = grouped(&wrong, &|line| faulty.contains(&line.who.id)).into_iter();
-    let lines = groups.max_by_key(|own| (own.iter().copied().filter(is_healthy).count(), own.len()))?;
-    let example = lines.iter().copied().find(is_healthy).unwrap_or(lines[0]);
+    let accuses_healthy = |line: &&Line| accused(run, line).is_some_and(|node| !faulty.contains(&node.id));
+    let by_faulty_accuser = group_by(&wrong, &|line| faulty.contains(&line.who.id));
+    let weight = |group: &Lines<'a>| (group.iter().copied().filter(accuses_healthy).count(), group.len());
+    let lines = by_faulty_accuser.into_iter().max_by_key(weight)?;
+    let example = lines.iter().copied().find(accuses_healthy).unwrap_or(lines[0]);
     let are_faulty = faulty.contains(&example.who.id);
     Some((Candidate::cause(Replica::Accusations { lines, total: wrong.len(), are_faulty }), example))
 }
@@ -87,16 +89,21 @@ fn difference<'a>(
     let is_control =
         |other: &&Party| *other != node && (!behind.contains(other) || behind.len() == run.nodes.len());
     let controls = run.nodes.iter().map(|other| &**other).filter(is_control).take(PROBED_MAX);
-    let mut probes = run.probe(case.subject, now.at, &Vec::from_iter(controls.chain([node])));
+    let probed: Vec<&Party> = controls.chain([node]).collect();
+    let mut probes = run.probe(case.subject, now.at, &probed);
     let state = probes.pop_if(|last| last.node == node)?.state;
-    let differs = |field| Some((field, usual_value(&probes, field).filter(|usual| *usual != field.value)?));
-    let differences =
-        Vec::from_iter(state.as_slice().iter().filter(|field| !field.item.is_empty()).filter_map(differs));
+    let mut differences = Vec::new();
+    for field in state.as_slice().iter().filter(|field| !field.item.is_empty()) {
+        if let Some(usual) = usual_value(&probes, field)
+            && usual != field.value
+        {
+            differences.push((field, usual));
+        }
+    }
     let (own, usual) = *differences.first()?;
-    let alike = differences
-        .iter()
-        .filter(|(field, other)| field.name == own.name && field.value == own.value && *other == usual);
-    let items = Vec::from_iter(alike.map(|(field, _)| field.item.clone()));
+    differences
+        .retain(|(field, other)| field.name == own.name && field.value == own.value && *other == usual);
+    let items: Vec<_> = differences.iter().map(|(field, _)| field.item.clone()).collect();
     let is_own = |change: &&StateChange| {
         *change.node == *node
             && change.line <= now.id
@@ -119,22 +126,20 @@ fn difference<'a>(
 
 /// Returns the value that at least half of the nodes with such a field have.
 fn usual_value<'p>(probes: &'p [Probe<'_>], field: &Field) -> Option<&'p str> {
-    let twin = |probe: &'p Probe<'_>| {
+    let same_field = |probe: &'p Probe<'_>| {
         probe.state.as_slice().iter().find(|own| own.name == field.name && own.item == field.item)
     };
-    let values = Vec::from_iter(
-        probes.iter().filter_map(twin).map(|own| &*own.value).filter(|value| !is_nothing(value)),
-    );
-    values
-        .iter()
-        .copied()
-        .find(|usual| values.iter().filter(|other| *other == usual).count() * 2 >= values.len())
+    let mut values: Vec<&str> = probes.iter().filter_map(same_field).map(|own| &*own.value).collect();
+    values.retain(|value| !is_nothing(value));
+    let count = |value: &str| values.iter().filter(|other| **other == value).count();
+    values.iter().copied().find(|value| count(value) * 2 >= values.len())
 }
 
 /// Which messages a replica that is behind exchanges with the others once the faults have ended.
 fn correspondence<'a>(case: &Case<'a>, changed: &'a Line, behind: &Parties<'a>) -> Option<Candidate<'a>> {
     let node = &*changed.who;
-    let span = case.run.during(case.run.healed().unwrap_or(Time::ZERO).max(changed.at), case.subject.until);
+    let from = case.run.healed().unwrap_or(Time::ZERO).max(changed.at);
+    let span = case.run.during(from, case.subject.until);
     let own = span.iter().filter(|line| *line.who == *node && !behind.contains(&*line.peer));
     let sent = own.clone().filter(|line| line.is_send()).collect();
     let heard = own.filter(|line| line.is_arrival()).collect();
@@ -145,12 +150,14 @@ fn correspondence<'a>(case: &Case<'a>, changed: &'a Line, behind: &Parties<'a>) 
 fn ceased<'a>(run: &'a Index<'a>, changed: &Line) -> Option<Candidate<'a>> {
     let healed = run.healed()?;
     let sends = Vec::from_iter(run.lines.iter().filter(|line| line.is_send() && line.who == changed.who));
-    let mut kinds = grouped(&sends, &|sent| sent.name);
+    let mut kinds = group_by(&sends, &|sent| sent.name);
     kinds.retain(|same| {
-        let (_, last) = ends(same);
+        let (_, last) = first_and_last(same);
         last > changed && healed.since(last.at).0 > run.record.ended.0 / 20
     });
-    Some(Candidate::cause(Replica::Ceased { last: largest(kinds, 1).pop()?.pop()?, healed }))
+    let commonest = keep_largest(kinds, 1).pop()?;
+    let (_, last) = first_and_last(&commonest);
+    Some(Candidate::cause(Replica::Ceased { last, healed }))
 }
 
 /// A key's last write whose message to a replica that is `behind` is lost, and that never reaches it later.
@@ -165,7 +172,9 @@ fn unrepaired_write<'a>(case: &Case<'a>, behind: &Parties<'a>) -> Option<Vec<Can
     };
     let latest = case.record.history.entries.iter().enumerate().rev().filter(is_last).take(WRITES_MAX);
     latest.filter_map(|(index, _)| Trail::of(run, index)).find_map(|write| {
-        let sent = grouped(&write.carriers, &|sent| sent.peer.id).into_iter().rfind(is_lost)?.pop()?;
+        let by_receiver = group_by(&write.carriers, &|sent| sent.peer.id);
+        let lost_copies = by_receiver.into_iter().rfind(is_lost)?;
+        let (_, sent) = first_and_last(&lost_copies);
         let finding = Replica::Unrepaired { operation: write.operation, sent, end: write.end };
         Some(vec![Candidate::cause(finding), reports::outcome(&write, None)])
     })

@@ -9,7 +9,8 @@ use sim_core::env::network::DropReason;
 use crate::explain::candidate::{Candidate, Rank};
 use crate::explain::findings::{LossNote, Side, Traffic};
 use crate::explain::index::{
-    Event, Index, Line, Parties, ends, first_to_each, grouped, largest, median, peers, whos,
+    Event, Index, Line, Lines, Parties, Party, actors_of, first_and_last, first_to_each, largest_group,
+    largest_groups, median, peers_of,
 };
 
 /// Maximum number of nodes for which a finding lists who hears whom.
@@ -24,14 +25,15 @@ fn is_among_nodes(line: &&Line) -> bool {
     !line.who.id.is_client() && !line.peer.id.is_client()
 }
 
-/// The largest losses of messages among `lines`. The first has `rank`. `has_cause` says whether the story has one yet.
+/// Finds the largest losses of messages among `lines`. The first has `rank`. `has_cause` says whether the story has a
+/// cause yet.
 pub fn losses<'a>(
     run: &'a Index<'a>,
     mut rank: Rank,
     lines: &'a [Line],
     has_cause: bool,
 ) -> Vec<Candidate<'a>> {
-    let mut losses = Vec::from_iter(lines.iter().filter(|line| line.is_lost()));
+    let mut losses: Lines<'a> = lines.iter().filter(|line| line.is_lost()).collect();
     let mut found = Vec::new();
     if let Some(split) = split(run, &losses) {
         found.push(Candidate::new(rank, split));
@@ -42,88 +44,116 @@ pub fn losses<'a>(
     if has_cause && losses.iter().any(is_among_nodes) {
         losses.retain(is_among_nodes);
     }
-    for same in largest(grouped(&losses, &|loss| (loss.peer.group, loss.who.group, loss.loss_reason())), 2) {
-        if rank == Rank::Cause || same.len() >= DETAIL_MIN {
-            found.push(Candidate::new(rank, Traffic::Losses { note: note(run, &same), losses: same }));
+    let route_and_reason = |loss: &Line| (loss.peer.group, loss.who.group, loss.loss_reason());
+    for group in largest_groups(&losses, &route_and_reason, 2) {
+        if rank == Rank::Cause || group.len() >= DETAIL_MIN {
+            let note = loss_note(run, &group);
+            found.push(Candidate::new(rank, Traffic::Losses { note, losses: group }));
         }
         rank = Rank::Detail;
     }
     found
 }
 
-/// Returns what else is worth knowing about losses of one kind.
-fn note<'a>(run: &'a Index<'a>, losses: &[&'a Line]) -> LossNote<'a> {
-    let (first, last) = ends(losses);
-    let senders = peers(losses);
-    let receivers = whos(losses);
-    let arrives = |line: &&Line| (line.is_arrival() || line.is_request()) && senders.contains(&*line.peer);
-    let arrived =
-        run.between(first, last).iter().filter(arrives).filter(|line| receivers.contains(&*line.who));
-    let bytes = |end: &Line| match run.cause(end)?.event {
-        Event::Send { bytes, .. } => Some(u64::from(bytes)),
-        _ => None,
-    };
+/// Returns a further fact about losses with the same route and reason.
+fn loss_note<'a>(run: &'a Index<'a>, losses: &[&'a Line]) -> LossNote<'a> {
+    let (first, last) = first_and_last(losses);
+    let span = run.between(first, last);
+    let senders = peers_of(losses);
+    let receivers = actors_of(losses);
+    let arrivals = arrivals_between(span, &senders, &receivers);
     if first.event == Event::Lost(Some(DropReason::Overflow))
-        && let Some(least) = losses.iter().copied().filter_map(bytes).min()
+        && let Some(smallest_lost) = losses.iter().filter_map(|loss| message_bytes(run, loss)).min()
     {
-        let mtu = run.scenario.network.link.mtu.map(|mtu| mtu.0).filter(|mtu| least > *mtu);
-        return LossNote::TooLarge { bytes: least, mtu, passing: arrived.filter_map(bytes).max() };
+        let mtu = run.scenario.network.link.mtu.map(|mtu| mtu.0);
+        let exceeded_mtu = mtu.filter(|mtu| smallest_lost > *mtu);
+        let largest_arrived = arrivals.filter_map(|arrival| message_bytes(run, arrival)).max();
+        return LossNote::TooLarge { bytes: smallest_lost, mtu: exceeded_mtu, passing: largest_arrived };
     }
-    if first.event != Event::Lost(None) || first.peer.group == first.who.group {
-        return LossNote::OthersArrive(arrived.count());
+    let is_receiver_down = first.event == Event::Lost(None);
+    if !is_receiver_down || first.peer.group == first.who.group {
+        return LossNote::OthersArrive(arrivals.count());
     }
     // Senders may go on using nodes that are down, although others of that group are up.
-    let mut others = &run.siblings(&first.who) - &receivers;
-    let downs = Vec::from_iter(run.between(first, last).iter().filter(|line| line.is_down()));
-    others.retain(|node| !run.is_down(node, first.at) && !whos(&downs).contains(node));
-    let mut turns =
-        first_to_each(run.after(first).iter().filter(arrives).filter(|line| others.contains(&*line.who)));
+    let crashes: Lines<'a> = span.iter().filter(|line| line.is_down()).collect();
+    let crashed = actors_of(&crashes);
+    let mut running = &run.siblings(&first.who) - &receivers;
+    running.retain(|node| !run.is_down(node, first.at) && !crashed.contains(node));
+    let mut turns = first_to_each(arrivals_between(run.after(first), &senders, &running));
+    // A sender has turned to a running node only if it loses no later message.
     turns.retain(|turn| losses.iter().all(|loss| loss.peer != turn.peer || loss < turn));
-    LossNote::OthersAreUp { others, turns }
+    LossNote::OthersAreUp { others: running, turns }
 }
 
-/// If a partition cuts links completely, returns who still hears whom.
+/// Iterates over the messages and requests of `senders` that reach `receivers`.
+fn arrivals_between<'a>(
+    lines: &'a [Line],
+    senders: &Parties<'a>,
+    receivers: &Parties<'a>,
+) -> impl Iterator<Item = &'a Line> {
+    let arrivals = lines.iter().filter(|line| line.is_arrival() || line.is_request());
+    arrivals.filter(|line| senders.contains(&*line.peer) && receivers.contains(&*line.who))
+}
+
+/// Returns the size of the message that arrives or is lost at a line.
+fn message_bytes(run: &Index<'_>, line: &Line) -> Option<u64> {
+    match run.cause(line)?.event {
+        Event::Send { bytes, .. } => Some(u64::from(bytes)),
+        _ => None,
+    }
+}
+
+/// If a partition cuts links completely, groups the nodes behind those links by the senders that they still hear.
 fn split<'a>(run: &'a Index<'a>, losses: &[&'a Line]) -> Option<Traffic<'a>> {
-    let blocked =
-        Vec::from_iter(losses.iter().copied().filter(|loss| loss.event == BLOCKED).filter(is_among_nodes));
+    let is_blocked = |loss: &&Line| loss.event == BLOCKED && is_among_nodes(loss);
+    let blocked: Lines<'a> = losses.iter().copied().filter(is_blocked).collect();
     let first = blocked.first()?;
     let span = run.between(first, blocked.last()?);
-    let cut = whos(&blocked);
-    let nodes = Some(&run.siblings(&first.who) | &cut).filter(|nodes| nodes.len() <= LISTED_MAX)?;
-    let heard = BTreeMap::from_iter(nodes.iter().map(|node| (*node, run.heard_by(node, span))));
-    if blocked.iter().any(|loss| heard[&*loss.who].contains(&*loss.peer)) {
+    let cut_off = actors_of(&blocked);
+    let nodes = &run.siblings(&first.who) | &cut_off;
+    if nodes.len() > LISTED_MAX {
         return None;
     }
-    let mut by_sources: FxIndexMap<&Parties<'a>, Parties<'a>> = FxIndexMap::default();
-    for node in &cut {
-        by_sources.entry(&heard[node]).or_default().insert(node);
+    let heard_by: BTreeMap<_, _> = nodes.iter().map(|node| (*node, run.heard_by(node, span))).collect();
+    let has_leaky_link = blocked.iter().any(|loss| heard_by[&*loss.who].contains(&*loss.peer));
+    if has_leaky_link {
+        return None;
     }
-    let side = |(hear, own): (&Parties<'a>, Parties<'a>)| {
-        let unheard = nodes.difference(hear).copied();
-        let reach = unheard.filter(|other| own.len() == 1 && heard[other].is_superset(&own)).collect();
-        Side { nodes: own, hear: hear.clone(), reach }
-    };
-    let sides = by_sources.into_iter().map(side).collect();
-    let spares = if cut.len() > 1 { &nodes - &cut } else { Parties::new() };
+    let mut listeners_by_senders: FxIndexMap<&Parties<'a>, Parties<'a>> = FxIndexMap::default();
+    for node in &cut_off {
+        listeners_by_senders.entry(&heard_by[node]).or_default().insert(node);
+    }
+    let mut sides = Vec::new();
+    for (senders, listeners) in listeners_by_senders {
+        // A single node may still reach nodes that it does not hear.
+        let is_reached = |other: &&Party| listeners.len() == 1 && heard_by[*other].is_superset(&listeners);
+        let reach = nodes.difference(senders).copied().filter(is_reached).collect();
+        sides.push(Side { nodes: listeners, hear: senders.clone(), reach });
+    }
+    let spares = if cut_off.len() > 1 { &nodes - &cut_off } else { Parties::new() };
     Some(Traffic::Split { blocked, sides, spares })
 }
 
-/// The nodes at which messages wait long before they are handled.
+/// Finds the group of nodes at which most messages wait long for a CPU.
 pub fn queueing<'a>(run: &'a Index<'a>, lines: &'a [Line]) -> Option<Candidate<'a>> {
-    let wait = |line: &Line| match line.event {
-        Event::Message { waited } | Event::Timer { waited } => waited,
-        _ => SimDuration::ZERO,
-    };
-    let long = Vec::from_iter(lines.iter().filter(|line| line.is_arrival() && wait(line) >= WAIT_MIN));
-    let waiting = largest(grouped(&long, &|line| line.who.group), 1).pop()?;
-    let (first, last) = ends(&waiting);
-    let nodes = whos(&waiting);
-    let own = run.between(first, last).iter().filter(|line| nodes.contains(&*line.who));
-    let handled = Vec::from_iter(own.clone().filter(|line| line.is_arrival()));
-    let longest = handled.iter().copied().map(wait).max()?;
-    let median = SimDuration(median(handled.iter().map(|line| wait(line).0).collect()));
-    let timers_are_prompt =
-        own.filter(|line| line.is_timer()).map(wait).max().is_some_and(|wait| wait < WAIT_MIN);
+    let is_delayed = |line: &&Line| line.is_arrival() && cpu_wait(line) >= WAIT_MIN;
+    let delayed: Lines<'a> = lines.iter().filter(is_delayed).collect();
+    let waiting = largest_group(&delayed, &|line| line.who.group)?;
+    let (first, last) = first_and_last(&waiting);
+    let nodes = actors_of(&waiting);
+    let at_nodes = run.between(first, last).iter().filter(|line| nodes.contains(&*line.who));
+    let handled: Lines<'a> = at_nodes.clone().filter(|line| line.is_arrival()).collect();
+    let longest = handled.iter().copied().map(cpu_wait).max()?;
+    let median = SimDuration(median(handled.iter().map(|line| cpu_wait(line).0).collect()));
+    let longest_of_timers = at_nodes.filter(|line| line.is_timer()).map(cpu_wait).max();
+    let timers_are_prompt = longest_of_timers.is_some_and(|wait| wait < WAIT_MIN);
     let rank = Rank::Detail.or_cause(waiting.len() * 4 > handled.len());
     Some(Candidate::new(rank, Traffic::Queueing { waiting, handled, median, longest, timers_are_prompt }))
+}
+
+fn cpu_wait(line: &Line) -> SimDuration {
+    match line.event {
+        Event::Message { waited } | Event::Timer { waited } => waited,
+        _ => SimDuration::ZERO,
+    }
 }

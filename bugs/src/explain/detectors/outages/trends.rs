@@ -11,7 +11,7 @@ use crate::explain::case::Case;
 use crate::explain::detectors::reports;
 use crate::explain::detectors::values::routes::Route;
 use crate::explain::findings::{Resend, Trend};
-use crate::explain::index::{Event, Index, Line, Lines, Parties, ends, grouped, largest};
+use crate::explain::index::{Event, Index, Line, Lines, Parties, first_and_last, group_by, keep_largest};
 use crate::explain::subject::{Symptom, samples};
 use crate::explain::trail::Trail;
 
@@ -73,7 +73,8 @@ pub fn resends<'a>(case: &Case<'a>, start: &Line) -> Vec<Candidate<'a>> {
         let mut before = Repeats::default();
         let mut now = Repeats::default();
         for same in &route.sends {
-            let part = if ends(same).1 < start { &mut before } else { &mut now };
+            let (_, last) = first_and_last(same);
+            let part = if last < start { &mut before } else { &mut now };
             part.values += 1;
             part.extra += same.len().saturating_sub(usual);
             part.most = part.most.max(same.len());
@@ -142,7 +143,8 @@ pub fn new_marks<'a>(
         run.is_plain(line) && !run.cause(line).is_some_and(|step| run.effects(step).any(is_echo))
     };
     let by_name = |part: &'a [Line]| {
-        grouped(&Vec::from_iter(part.iter().filter(|line| line.is_mark())), &|mark| mark.name)
+        let marks: Lines<'a> = part.iter().filter(|line| line.is_mark()).collect();
+        group_by(&marks, &|mark| mark.name)
     };
     let before = by_name(run.before(start));
     let ratio = end.at.since(start.at).as_secs_f64() / start.at.since(run.lines[0].at).as_secs_f64();
@@ -154,7 +156,7 @@ pub fn new_marks<'a>(
     new.retain(|same| {
         is_new(same) && same.iter().all(|mark| !cited.contains(&mark.id)) && same.iter().any(is_plain)
     });
-    let mut new = largest(new, MARKS_MAX);
+    let mut new = keep_largest(new, MARKS_MAX);
     new.sort_by_key(|same| same[0].id);
     let mut firsts = Vec::from_iter(new.iter().map(|same| same[0]));
     firsts.dedup_by_key(|mark| run.cause(mark));
@@ -188,7 +190,7 @@ pub fn gauges<'a>(run: &'a Index<'a>, lines: &'a [Line], blamed: &Parties<'_>) -
         })
     };
     let measures = Vec::from_iter(lines.iter().filter(is_large));
-    let mut grown = Vec::from_iter(grouped(&measures, &|line| line.name).into_iter().filter_map(gauge));
+    let mut grown = Vec::from_iter(group_by(&measures, &|line| line.name).into_iter().filter_map(gauge));
     grown.sort_by_key(|gauge| Reverse((gauge.is_blamed, gauge.growth)));
     // Some measures are a part of another, and then have the same peak.
     grown.dedup_by_key(|gauge| gauge.value);

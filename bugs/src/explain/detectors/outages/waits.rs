@@ -8,7 +8,9 @@ use crate::explain::candidate::{Candidate, Rank};
 use crate::explain::case::Case;
 use crate::explain::detectors::exchanges;
 use crate::explain::findings::Waiting;
-use crate::explain::index::{Event, Index, Line, Lines, Party, Probe, ends, grouped, largest, median, whos};
+use crate::explain::index::{
+    Event, Index, Line, Lines, Party, Probe, actors_of, first_and_last, largest_group, largest_groups, median,
+};
 use crate::explain::subject::Symptom;
 use crate::explain::trail::Trail;
 
@@ -36,21 +38,21 @@ pub fn slowness<'a>(case: &Case<'a>) -> Option<Slowness<'a>> {
         _ => ("", (start.who.group, None, "")),
     };
     let all = Vec::from_iter(gaps.iter().map(|(_, (from, _))| *from));
-    let starts = largest(grouped(&all, &place), 1).pop()?;
+    let starts = largest_group(&all, &place)?;
     gaps.retain(|(_, (from, _))| starts.contains(from));
     let (example, (start, _)) = gaps[gaps.len() / 2];
-    let median =
-        SimDuration(median(gaps.iter().map(|(_, (from, until))| until.at.since(from.at).0).collect()));
+    let lengths = gaps.iter().map(|(_, (from, until))| until.at.since(from.at).0);
+    let median = SimDuration(median(lengths.collect()));
     let candidate = Candidate::cause(Waiting::Longest { starts: starts.clone(), example: start, median });
     Some(Slowness { starts, example, candidate })
 }
 
 /// The most frequent hop of an operation in which no single wait takes a third of the time.
 pub fn round_trips<'a>(trail: &Trail<'a>) -> Option<Candidate<'a>> {
-    let (begin, end) = ends(&trail.lines);
+    let (begin, end) = first_and_last(&trail.lines);
     let (from, until) = trail.longest_gap()?;
     let all = trail.select(|line| line.is_send() || line.event == Event::Attempt);
-    let sends = largest(grouped(&all, &Line::hop), 1).pop()?;
+    let sends = largest_group(&all, &Line::hop)?;
     let is_spread = sends.len() > 3 && until.at.since(from.at).0 * 3 < end.at.since(begin.at).0;
     is_spread.then(|| Candidate::cause(Waiting::RoundTrips { operation: trail.operation, begin, end, sends }))
 }
@@ -67,13 +69,17 @@ pub(super) fn failing_call<'a>(run: &'a Index<'a>, trail: &Trail<'a>) -> Option<
             None => Some((arrival, end)),
         }
     };
-    let inner = |&(arrival, end): &(&'a Line, &'a Line)| {
-        let mut own =
-            calls.iter().rev().filter(|call| call.who == arrival.who && (arrival..end).contains(*call));
-        own.find_map(|call| failure(call, end))
+    // Returns the latest failing call of a node that is at work from `arrival` to `end`.
+    let inner_failure = |arrival: &'a Line, end: &'a Line| {
+        let is_inner = |call: &&Line| call.who == arrival.who && (arrival..end).contains(call);
+        calls.iter().copied().rev().filter(is_inner).find_map(|call| failure(call, end))
     };
     let request = trail.select(Line::is_request).pop()?;
-    std::iter::successors(inner(&(request, trail.end)), inner).last().map(|(arrival, _)| arrival)
+    let (mut arrival, mut end) = inner_failure(request, trail.end)?;
+    while let Some(deeper) = inner_failure(arrival, end) {
+        (arrival, end) = deeper;
+    }
+    Some(arrival)
 }
 
 /// What the nodes on an operation's way wait for, in the middle of its longest wait.
@@ -87,7 +93,7 @@ pub fn waits<'a>(case: &Case<'a>, trail: &Trail<'a>) -> Vec<Candidate<'a>> {
     }
     let middle = Time(u64::midpoint(from.at.0, until.at.0));
     let Some(now) = run.during(from.at, middle).last() else { return Vec::new() };
-    let probes = busy(case, now, &Vec::from_iter(whos(&visits)));
+    let probes = busy(case, now, &Vec::from_iter(actors_of(&visits)));
     let has_queue =
         |probe: &&Probe<'_>| probe.waits.iter().any(|wait| wait.holds.is_empty() && wait.count >= QUEUE_MIN);
     let queued = Vec::from_iter(probes.iter().filter(has_queue).map(|probe| probe.node));
@@ -140,7 +146,7 @@ fn callers<'a>(run: &'a Index<'a>, now: &'a Line, node: &Party) -> Option<Candid
     let oldest = open.iter().position(|call| run.answer(call).is_some_and(|answer| answer > now))?;
     open.drain(..oldest);
     open.retain(|call| run.answer(call).is_none_or(|answer| answer > now));
-    let calls = largest(grouped(&open, &|call| call.who.group), usize::MAX);
+    let calls = largest_groups(&open, &|call| call.who.group, usize::MAX);
     (calls.len() > 1).then(|| Candidate::cause(Waiting::Callers { now, calls }))
 }
 
@@ -149,7 +155,7 @@ fn imbalance<'a>(case: &Case<'a>, node: &'a Party) -> Option<Candidate<'a>> {
     let calls =
         Vec::from_iter(case.trouble().iter().filter(|line| line.is_call() && line.peer.group == node.group));
     let own = calls.iter().filter(|call| *call.peer == *node).count();
-    let second = largest(grouped(&calls, &|call| call.peer.id), 2).get(1).map_or(0, Vec::len);
+    let second = largest_groups(&calls, &|call| call.peer.id, 2).get(1).map_or(0, Vec::len);
     let is_uneven = !case.run.siblings(node).is_empty() && own > 2 * second.max(10);
     is_uneven.then(|| Candidate::cause(Waiting::Imbalance { node, own, calls }))
 }

@@ -8,7 +8,7 @@ use crate::explain::candidate::{Candidate, Rank};
 use crate::explain::case::Case;
 use crate::explain::detectors::reports;
 use crate::explain::findings::{Element, Omission};
-use crate::explain::index::{Index, Line, Lines, Parties, grouped, largest, whos};
+use crate::explain::index::{Index, Line, Lines, Parties, actors_of, group_by, largest_group};
 
 /// Maximum number of nodes for which a finding lists who sends to whom.
 const SENDERS_MAX: usize = 6;
@@ -44,7 +44,7 @@ pub fn missing_element<'a>(case: &Case<'a>) -> Option<Vec<Candidate<'a>>> {
         found.extend(dropped(case, value, last, reply)?);
         return Some(found);
     }
-    let holders = whos(&arrivals);
+    let holders = actors_of(&arrivals);
     let mut lost = sends;
     lost.retain(|sent| run.loss(sent).is_some() && !holders.contains(&*sent.peer));
     let target = lost.iter().rev().max_by_key(|sent| sent.peer == reply.who).map(|sent| sent.peer.id);
@@ -67,7 +67,7 @@ fn unreached<'a>(case: &Case<'a>, way: &Way<'a>, request: &'a Line) -> Vec<Candi
         found.push(Candidate::cause(finding));
         found.extend(links(case.run, reply));
     }
-    let holders = grouped(&arrivals, &|arrival| arrival.who.id);
+    let holders = group_by(&arrivals, &|arrival| arrival.who.id);
     found.extend(holders.iter().rev().take(3).filter_map(|own| omission(case.run, way, own[0])));
     found
 }
@@ -76,10 +76,11 @@ fn unreached<'a>(case: &Case<'a>, way: &Way<'a>, request: &'a Line) -> Vec<Candi
 fn links<'a>(run: &'a Index<'a>, until: &'a Line) -> Option<Candidate<'a>> {
     let mut sends = Vec::from_iter(run.before(until).iter().filter(|line| line.is_send()));
     let loaded = Vec::from_iter(sends.iter().copied().filter(|sent| run.carries_a_value(sent)));
-    let kind = largest(grouped(&loaded, &|sent| sent.name), 1).pop()?[0].name;
+    let kind = largest_group(&loaded, &|sent| sent.name)?[0].name;
     sends.retain(|sent| sent.name == kind);
-    let firsts = Vec::from_iter(grouped(&sends, &Line::link).iter().map(|link| link[0]));
-    (whos(&firsts).len() <= SENDERS_MAX).then(|| Candidate::new(Rank::Key, Element::Links { firsts, until }))
+    let firsts = Vec::from_iter(group_by(&sends, &Line::link).iter().map(|link| link[0]));
+    (actors_of(&firsts).len() <= SENDERS_MAX)
+        .then(|| Candidate::new(Rank::Key, Element::Links { firsts, until }))
 }
 
 /// What a node that has received an element sends to a node that lacks it: other messages, or none.

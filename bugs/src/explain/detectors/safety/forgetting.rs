@@ -10,7 +10,7 @@ use super::question_of;
 use crate::explain::candidate::{Candidate, Rank};
 use crate::explain::case::{Case, Outage};
 use crate::explain::findings::{Crash, Report, Sign};
-use crate::explain::index::{Event, Index, Line, Lines, grouped, peers};
+use crate::explain::index::{Event, Index, Line, Lines, group_by, peers_of};
 use crate::explain::trail::Trail;
 use crate::explain::trials::{Crashes, Experiment};
 
@@ -70,7 +70,7 @@ pub fn last_and_first_words<'a>(case: &Case<'a>, down: &'a Line) -> Option<Candi
     let Lives { before, after, .. } = lives(case, down)?;
     let firsts = |lines: &mut dyn Iterator<Item = &'a Line>| {
         let sends = Lines::from_iter(lines.filter(|line| line.is_send() && !case.run.passes_on(line)));
-        Lines::from_iter(grouped(&sends, &|sent| sent.name).iter().take(KINDS_MAX).map(|same| same[0]))
+        Lines::from_iter(group_by(&sends, &|sent| sent.name).iter().take(KINDS_MAX).map(|same| same[0]))
     };
     let (mut last, first) = (firsts(&mut before.into_iter().rev()), firsts(&mut after.iter().copied()));
     last.reverse();
@@ -191,8 +191,8 @@ fn same_answer<'a>(case: &Case<'a>, lives: &Lives<'a>) -> Option<Sign<'a>> {
 /// Returns the first send of each text that goes to only one node.
 fn exclusive_sends<'a>(life: &[&'a Line]) -> BTreeMap<&'a str, &'a Line> {
     let sends = Vec::from_iter(life.iter().copied().filter(|line| line.is_send()));
-    let groups = grouped(&sends, &|line| &*line.text).into_iter();
-    groups.filter(|same| peers(same).len() == 1).map(|same| (&*same[0].text, same[0])).collect()
+    let groups = group_by(&sends, &|line| &*line.text).into_iter();
+    groups.filter(|same| peers_of(same).len() == 1).map(|same| (&*same[0].text, same[0])).collect()
 }
 
 /// Returns whether the next status of an answer's receiver follows from such an answer. Without any status, it may.

@@ -12,7 +12,7 @@ use super::{roles, takeovers};
 use crate::explain::candidate::{Candidate, Rank};
 use crate::explain::case::Case;
 use crate::explain::findings::{Handover, Miss, Role, Takeover};
-use crate::explain::index::{Index, Line, Lines, first_to_each, peers};
+use crate::explain::index::{Index, Line, Lines, first_to_each, peers_of};
 use crate::explain::trail::Trail;
 
 /// Answers differ from write to write if they have this many texts.
@@ -142,18 +142,17 @@ pub fn handover<'a>(case: &Case<'a>, replication: &Replication<'a>) -> Option<Ca
     // Squall does not know who has the write, unless its server has asked them, or nobody.
     let is_known = !replication.answers.is_empty() || replication.write.is_answered_alone(run);
     let acknowledgement = replication.write.reply.filter(|_| is_known)?;
-    let mut holders = peers(&replication.answers);
+    let mut holders = peers_of(&replication.answers);
     holders.insert(&replication.request.who);
-    let outsiders =
-        replication.later(case).filter(|own| !holders.contains(&*own.begin.who) && !own.triggers.is_empty());
+    let is_outsider = |own: &&Takeover<'_>| !holders.contains(&*own.begin.who) && !own.triggers.is_empty();
+    let outsiders: Vec<&Takeover<'a>> = replication.later(case).filter(is_outsider).collect();
     let is_unaware = |own: &&Takeover<'_>| {
         replication.copy_at(run, own.begin.who.id).is_none_or(|copy| copy > own.start())
     };
-    let outsiders = Vec::from_iter(outsiders);
     let takeover = outsiders.iter().copied().find(is_unaware).or(outsiders.last().copied())?;
     // An answer that differs from the deciding one may be a refusal.
-    let of_holders = takeover.triggers.iter().copied().filter(|vote| holders.contains(&*vote.peer));
-    let shared = of_holders.min_by_key(|vote| vote.text != takeover.triggers[0].text);
+    let votes_of_holders = takeover.triggers.iter().copied().filter(|vote| holders.contains(&*vote.peer));
+    let shared = votes_of_holders.min_by_key(|vote| vote.text != takeover.triggers[0].text);
     let vote = shared.and_then(|vote| run.cause(vote));
     let down = vote.and_then(|vote| {
         let between = if vote < acknowledgement {
@@ -196,10 +195,9 @@ pub fn ignored_copy<'a>(case: &Case<'a>, replication: &Replication<'a>) -> Optio
 /// The read's server answers soon after it has taken over.
 pub fn new_server<'a>(case: &Case<'a>, rank: Rank, replication: &Replication<'a>) -> Option<Candidate<'a>> {
     let reply = case.read()?.reply?;
-    let start =
-        replication.last_takeover(reply).map(Takeover::start).filter(|start| *start > replication.request)?;
-    (reply.at.since(start.at) < roles::NEW_FOR)
-        .then(|| Candidate::new(rank, Role::NewServer { start, reply }).decided_in(reply))
+    let start = replication.last_takeover(reply)?.start();
+    let is_new = start > replication.request && reply.at.since(start.at) < roles::NEW_FOR;
+    is_new.then(|| Candidate::new(rank, Role::NewServer { start, reply }).decided_in(reply))
 }
 
 /// How the servers of the read and of the write have taken over, and who has in between. Omits those that are `told`.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::explain::candidate::Candidate;
 use crate::explain::case::Case;
 use crate::explain::findings::Miss;
-use crate::explain::index::{Index, Line, Lines, Parties, first_to_each, grouped, largest, peers};
+use crate::explain::index::{Index, Line, Lines, Parties, first_to_each, group_by, largest_group, peers_of};
 use crate::explain::trail::Trail;
 use crate::explain::trials::{Edit, Experiment};
 
@@ -80,7 +80,7 @@ fn spreading<'a>(run: &'a Index<'a>, write: &Trail<'a>, by: &Line) -> Lines<'a> 
     };
     let mut earlier = sends(run.before(request));
     let later = sends(run.between(request, by));
-    let usual = || Some(largest(grouped(&earlier, &|line| line.name), 1).first()?[0].name);
+    let usual = || Some(largest_group(&earlier, &|line| line.name)?[0].name);
     let kind = onward.first().map(|line| line.name).or_else(usual);
     earlier.retain(|line| Some(line.name) == kind);
     let silent = first_to_each(earlier.into_iter().rev()).into_iter().filter(|last| {
@@ -96,7 +96,7 @@ pub fn lost<'a>(case: &Case<'a>, write: &Trail<'a>, lost: &[&'a Line]) -> Option
     let first = *lost.first()?;
     let loss = run.loss(first)?;
     let is_alike = |line: &&Line| run.loss(line).is_some_and(|other| other.event == loss.event);
-    let receivers = peers(&Vec::from_iter(lost.iter().copied().filter(is_alike)));
+    let receivers = peers_of(&Vec::from_iter(lost.iter().copied().filter(is_alike)));
     let is_on_link = |line: &&Line| {
         line.is_send() && line.who == first.who && line.name == first.name && receivers.contains(&*line.peer)
     };
@@ -153,7 +153,7 @@ fn cut_off_reader<'a>(case: &Case<'a>, request: &'a Line, reply: &'a Line) -> Op
         line.is_lost() && line.who == reply.who && !line.peer.id.is_client() && !heard.contains(&*line.peer)
     };
     let losses = Vec::from_iter(lines.iter().filter(is_cut));
-    let losses = grouped(&losses, &Line::loss_reason).pop()?;
+    let losses = group_by(&losses, &Line::loss_reason).pop()?;
     let first = losses[0];
     Some(Candidate::cause(Miss::CutOff { request, reply, losses }).blaming(case, Some(first)))
 }

@@ -7,7 +7,7 @@ use sim_core::{Call, Value};
 use crate::explain::candidate::{Candidate, Rank};
 use crate::explain::case::Case;
 use crate::explain::findings::State;
-use crate::explain::index::{StateChange, is_nothing, whos};
+use crate::explain::index::{StateChange, actors_of, is_nothing};
 use crate::explain::trail::Trail;
 
 /// Returns the changes to stored objects.
@@ -98,7 +98,7 @@ pub fn holders<'a>(case: &Case<'a>, changes: &[&StateChange], unshown: Rank) -> 
             return Some(Candidate::cause(State::AppliedLate { key, value, reply, gain, is_again }));
         }
     }
-    let is_rare = whos(&gains).len() < case.record.node_count.min(2) as usize;
+    let is_rare = actors_of(&gains).len() < case.record.node_count.min(2) as usize;
     is_rare.then(|| Candidate::new(unshown, State::Unshown { key, value, request, gains }))
 }
 

@@ -7,7 +7,7 @@ use sim_core::{Peer, SimDuration, Time};
 use super::roles;
 use crate::explain::case::Case;
 use crate::explain::findings::Takeover;
-use crate::explain::index::{Event, Index, Line, Lines, grouped, largest, whos};
+use crate::explain::index::{Event, Index, Line, Lines, actors_of, largest_group};
 
 /// A kind of message is rare if a leader's commonest kind arrives this many times as often.
 const RARITY: usize = 3;
@@ -73,10 +73,10 @@ fn heartbeat(run: &Index<'_>, request: &Line) -> Option<&'static str> {
         line.is_send() && run.is_broadcast(line.name) && run.cause(line).is_some_and(Line::is_timer)
     };
     let own = Lines::from_iter(run.lines.iter().filter(|line| line.who == request.who).filter(is_beat));
-    let kind = largest(grouped(&own, &|sent| sent.name), 1).first()?[0].name;
+    let kind = largest_group(&own, &|sent| sent.name)?[0].name;
     let recent = run.during(Time(request.at.0.saturating_sub(BEATS_WITHIN.0)), request.at);
     let beats = Lines::from_iter(recent.iter().filter(|line| line.name == kind).filter(is_beat));
-    (whos(&beats).len() <= run.siblings(&request.who).len()).then_some(kind)
+    (actors_of(&beats).len() <= run.siblings(&request.who).len()).then_some(kind)
 }
 
 /// Returns the first message of `kind` that a new leader sends in its life.

@@ -8,7 +8,7 @@ use crate::explain::candidate::{Candidate, Rank};
 use crate::explain::case::Case;
 use crate::explain::detectors::reports;
 use crate::explain::findings::Report;
-use crate::explain::index::{Event, Line, Lines, grouped};
+use crate::explain::index::{Event, Line, Lines, group_by};
 use crate::explain::subject::Symptom;
 
 /// Maximum number of handlers in the chain of causes of a violation.
@@ -82,7 +82,7 @@ pub fn rare_marks<'a>(case: &Case<'a>, cited: &BTreeSet<u64>) -> Vec<Candidate<'
     };
     let begins = case.witnesses.first().map_or(Time::ZERO, |first| first.entry.invoked);
     let marks = Vec::from_iter(run.during(begins, subject.until).iter().filter(is_notable));
-    let mut groups = grouped(&marks, &|mark| mark.name);
+    let mut groups = group_by(&marks, &|mark| mark.name);
     groups.retain(|group| group.iter().all(|mark| !cited.contains(&mark.id)));
     // The marks that follow the start of the anomaly most closely come first, then the rarest.
     let next = |group: &Lines<'_>| {

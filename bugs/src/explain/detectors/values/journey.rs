@@ -3,7 +3,7 @@
 use sim_core::Value;
 use sim_core::records::audit::{Fact, FactKind};
 
-use crate::explain::index::{Event, Index, Line, Lines, grouped};
+use crate::explain::index::{Event, Index, Line, Lines, group_by};
 use crate::explain::subject::{DONE, samples};
 use crate::explain::trail::Trail;
 
@@ -79,7 +79,7 @@ impl<'a> Journey<'a> {
             self.is_request(fact.request) && matches!(fact.kind, FactKind::Applied | FactKind::Handled)
         });
         let audited = facts.iter().map(|fact| facts.iter().filter(|other| *other == fact).count());
-        let handled = grouped(&self.done, &|done| done.who.group).into_iter().map(|group| group.len());
+        let handled = group_by(&self.done, &|done| done.who.group).into_iter().map(|group| group.len());
         reads
             .iter()
             .map(in_read)

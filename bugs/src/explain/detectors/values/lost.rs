@@ -6,15 +6,27 @@ use crate::explain::candidate::{Candidate, Rank};
 use crate::explain::case::Case;
 use crate::explain::detectors::reports;
 use crate::explain::findings::{Harm, HolderDown, Lost, Succession};
-use crate::explain::index::{Event, Index, Line, Lines, Party, ends, grouped, whos};
+use crate::explain::index::{Event, Index, Line, Lines, Party, actors_of, first_and_last, group_by};
 
 /// Maximum number of fields in the description of a node's state.
 const FIELDS_MAX: usize = 4;
+/// Maximum number of messages between a value's last arrival and the mark of a node that gives up on it.
+const ANSWERS_MAX: usize = 3;
+
+/// A node that goes down after the value's last arrival there.
+struct Holder<'a> {
+    arrival: &'a Line,
+    down: &'a Line,
+    harm: Harm<'a>,
+}
 
 /// A consumer confirms the position of a record that it has never received, after these marks.
 pub fn skip<'a>(run: &'a Index<'a>, journey: &Journey<'a>) -> Vec<Candidate<'a>> {
-    let is_blind = |sent: &&&Line| journey.arrivals.iter().all(|arrival| arrival.who.group != sent.who.group);
-    let Some(confirmation) = journey.confirmations.first().filter(is_blind) else { return Vec::new() };
+    let Some(&confirmation) = journey.confirmations.first() else { return Vec::new() };
+    let has_received = journey.arrivals.iter().any(|arrival| arrival.who.group == confirmation.who.group);
+    if has_received {
+        return Vec::new();
+    }
     let since = run.between(journey.trail.lines[0], confirmation).iter().rev();
     let marks = Vec::from_iter(since.filter(|line| line.who == confirmation.who && run.is_rare(line)));
     let mut found = vec![Candidate::cause(Lost::Skipped { operation: journey.operation(), confirmation })];
@@ -32,7 +44,8 @@ pub fn empty_acknowledgement<'a>(
     let request =
         run.cause(reply).filter(|step| step.is_request() && !run.effects(step).any(Line::is_send))?;
     let earlier = trail.select(|line| line.is_reply() && line.who == reply.who && line < reply).pop()?;
-    let mut marks = grouped(&trail.select(|line| line.is_mark() && line < earlier), &|mark| mark.name);
+    let earlier_marks = trail.select(|line| line.is_mark() && line < earlier);
+    let mut marks = group_by(&earlier_marks, &|mark| mark.name);
     marks.truncate(2);
     let findings = [
         Lost::EmptyAcknowledgement { operation: trail.operation, request, reply },
@@ -51,9 +64,9 @@ pub fn early_acknowledgement<'a>(
     let early = Vec::from_iter(journey.arrivals.iter().copied().filter(|arrival| *arrival < reply));
     let replicates =
         |node: &Party| routes.iter().any(|route| route.hop.0 == node.group && route.hop.1 == node.group);
-    let is_only =
-        |arrival: &&&Line| replicates(&arrival.who) && run.siblings(&arrival.who).is_disjoint(&whos(&early));
-    let only = *early.iter().rfind(is_only)?;
+    let holders = actors_of(&early);
+    let is_only_holder = |node: &Party| replicates(node) && run.siblings(node).is_disjoint(&holders);
+    let only = *early.iter().rfind(|arrival| is_only_holder(&arrival.who))?;
     let down = run.siblings(&only.who).into_iter().filter(|other| run.is_down(other, reply.at)).collect();
     Some(Candidate::cause(Lost::EarlyAcknowledgement { operation: journey.operation(), reply, only, down }))
 }
@@ -65,13 +78,10 @@ pub fn successor<'a>(case: &Case<'a>, journey: &Journey<'a>) -> Option<Vec<Candi
     let takes_over =
         |line: &&Line| line.leads() && line.who != first.who && line.who.group == first.who.group;
     let elections = Vec::from_iter(run.after(first).iter().filter(takes_over));
-    let mut winners = grouped(&elections, &|line| line.who.id).into_iter().take(2);
-    let (election, succession) =
-        winners.find_map(|own| Some((own[0], succession(case, journey, own[0])?)))?;
-    let is_telling = |mark: &&Line| !run.terminology.is_election_mark(mark.name) || mark.who != election.who;
-    let telling = |link| Lines::from_iter(run.marks(link).into_iter().filter(is_telling));
-    let marks =
-        run.chain(election).into_iter().map(telling).find(|marks| !marks.is_empty()).unwrap_or_default();
+    let by_winner = group_by(&elections, &|line| line.who.id);
+    let mut first_wins = by_winner.iter().take(2).map(|wins| wins[0]);
+    let (election, succession) = first_wins.find_map(|win| Some((win, succession(case, journey, win)?)))?;
+    let marks = marks_behind(run, election);
     let mut found = vec![Candidate::cause(Lost::Successor {
         operation: journey.operation(),
         election,
@@ -81,6 +91,18 @@ pub fn successor<'a>(case: &Case<'a>, journey: &Journey<'a>) -> Option<Vec<Candi
     let discarded = run.after(election).iter().find(|line| line.who == first.who && run.is_rare(line));
     found.extend(discarded.map(|mark| reports::remark(Rank::Event, mark)));
     Some(found)
+}
+
+/// Returns the marks of the latest handler that has any and leads to an election, without the winner's routine ones.
+fn marks_behind<'a>(run: &'a Index<'a>, election: &'a Line) -> Lines<'a> {
+    for handler in run.chain(election) {
+        let mut marks = run.marks(handler);
+        marks.retain(|mark| !run.terminology.is_election_mark(mark.name) || mark.who != election.who);
+        if !marks.is_empty() {
+            return marks;
+        }
+    }
+    Vec::new()
 }
 
 /// Returns why the winner of an election lacks the value, if that is so.
@@ -103,25 +125,34 @@ fn succession<'a>(case: &Case<'a>, journey: &Journey<'a>, election: &'a Line) ->
 pub fn holder_down<'a>(case: &Case<'a>, journey: &Journey<'a>) -> Option<Candidate<'a>> {
     let run = case.run;
     // A node that only redirects the client never holds the value.
-    let holds = |last: &&Line| {
-        last.is_arrival()
-            || journey.trail.request == Some(last)
-            || journey.sends.iter().any(|sent| sent.who == last.who)
+    let holds_value = |arrival: &Line| {
+        arrival.is_arrival()
+            || journey.trail.request == Some(arrival)
+            || journey.sends.iter().any(|sent| sent.who == arrival.who)
     };
-    let latest = grouped(&journey.arrivals, &|arrival| arrival.who.id).into_iter().map(|own| ends(&own).1);
-    let harmed =
-        Vec::from_iter(latest.filter(holds).filter_map(|arrival| Some((arrival, run.next_down(arrival)?))));
-    let harms = harmed.iter().map(|(arrival, down)| (harm(case, journey, arrival, down), *arrival, *down));
-    let (harm, arrival, down) = harms.min_by_key(|(harm, _, down)| (weight(harm), down.id))?;
+    let mut holders = Vec::new();
+    for arrivals in group_by(&journey.arrivals, &|arrival| arrival.who.id) {
+        let (_, arrival) = first_and_last(&arrivals);
+        if holds_value(arrival)
+            && let Some(down) = run.next_down(arrival)
+        {
+            holders.push(Holder { arrival, down, harm: harm(case, journey, arrival, down) });
+        }
+    }
+    let downs: Lines<'a> = holders.iter().map(|holder| holder.down).collect();
+    let Holder { arrival, down, harm } =
+        holders.into_iter().min_by_key(|holder| (weight(&holder.harm), holder.down.id))?;
     let is_plain = matches!(harm, Harm::NotPassed | Harm::Passed);
-    let downs = harmed.iter().map(|(_, other)| *other);
     let finding = HolderDown {
         operation: journey.operation(),
         arrival,
         is_repeat: journey.arrivals.iter().any(|other| other.who == down.who && *other < arrival),
         down,
         harm,
-        others: downs.filter(|other| *other != down && (is_plain || other.at == down.at)).collect(),
+        others: downs
+            .into_iter()
+            .filter(|other| *other != down && (is_plain || other.at == down.at))
+            .collect(),
         is_sent_again: journey.sends.iter().any(|sent| *sent > down),
     };
     Some(Candidate::cause(Lost::HolderDown(finding)).blaming(case, Some(down)).if_refuted(Rank::Detail))
@@ -170,7 +201,11 @@ fn harm<'a>(case: &Case<'a>, journey: &Journey<'a>, arrival: &'a Line, down: &'a
 
 /// Returns whether messages like the one at `arrival` lead, after a timer, to a message that carries a value.
 fn starts_work(run: &Index<'_>, arrival: &Line) -> bool {
-    let origin = |sent: &Line| run.cause(run.cause(run.cause(sent).filter(|step| step.is_timer())?)?);
+    let origin = |sent: &Line| {
+        let timer = run.cause(sent).filter(|step| step.is_timer())?;
+        let arm = run.cause(timer)?;
+        run.cause(arm)
+    };
     let loaded = run.lines.iter().filter(|line| line.is_send() && run.carries_a_value(line));
     loaded.filter_map(origin).any(|message| message.hop() == arrival.hop())
 }
@@ -194,9 +229,15 @@ pub fn last_arrival<'a>(journey: &Journey<'a>) -> Option<&'a Line> {
 
 /// The mark of a node that gives up on the value a few answers after its last arrival.
 pub fn giving_up<'a>(run: &'a Index<'a>, last: &'a Line) -> Option<Candidate<'a>> {
-    let onward = |handler: &&'a Line| run.arrival(run.effects(handler).find(|line| line.is_send())?);
-    let mut handlers = std::iter::successors(Some(last), onward).skip(1).take(3);
-    Some(reports::remark(Rank::Cause, handlers.find_map(|handler| run.marks(handler).pop())?))
+    let mut handler = last;
+    for _ in 0..ANSWERS_MAX {
+        let sent = run.effects(handler).find(|line| line.is_send())?;
+        handler = run.arrival(sent)?;
+        if let Some(mark) = run.marks(handler).pop() {
+            return Some(reports::remark(Rank::Cause, mark));
+        }
+    }
+    None
 }
 
 /// The first hop that most values take and this one does not.
@@ -206,23 +247,23 @@ pub fn missing_hop<'a>(
     journey: &Journey<'a>,
     routes: &[Route<'a>],
 ) -> Option<Candidate<'a>> {
-    let all = || routes.iter().filter(|route| !route.has_ranges);
-    let is_missing = |route: &&Route<'_>| {
+    let routes: Vec<&Route<'a>> = routes.iter().filter(|route| !route.has_ranges).collect();
+    let is_missing = |route: &Route<'_>| {
         let (from, to, _) = route.hop;
-        let flow =
-            all().filter(|other| other.hop.0 == from || other.hop.1 == from).map(|other| other.sends.len());
-        let takes =
+        let adjacent = routes.iter().filter(|other| other.hop.0 == from || other.hop.1 == from);
+        let busiest = adjacent.map(|other| other.sends.len()).fold(9, usize::max);
+        let is_common = route.sends.len() * 3 >= busiest;
+        let takes_hop =
             |sent: &&Line| sent.who.group == from && sent.peer.group == to && run.arrival(sent).is_some();
-        from != to
-            && route.sends.len() * 3 >= flow.fold(9, usize::max)
-            && !journey.sends.iter().any(takes)
-            && journey.arrivals.iter().any(|arrival| arrival.who.group == from)
+        let reaches_start = journey.arrivals.iter().any(|arrival| arrival.who.group == from);
+        from != to && is_common && reaches_start && !journey.sends.iter().any(takes_hop)
     };
-    let firsts = all().find(is_missing)?.sends.iter().map(|same| same[0]);
-    let others = Some(Lines::from_iter(firsts.filter(|first| !journey.sends.contains(first))))
-        .filter(|all| !all.is_empty())?;
-    Some(Candidate::new(
-        rank,
-        Lost::MissingHop { operation: journey.operation(), last: journey.arrivals.last()?, others },
-    ))
+    let missing = routes.iter().find(|route| is_missing(route))?;
+    let first_copies = missing.sends.iter().map(|copies| copies[0]);
+    let others: Lines<'a> = first_copies.filter(|first| !journey.sends.contains(first)).collect();
+    if others.is_empty() {
+        return None;
+    }
+    let last = journey.arrivals.last()?;
+    Some(Candidate::new(rank, Lost::MissingHop { operation: journey.operation(), last, others }))
 }

@@ -6,33 +6,49 @@ use crate::explain::candidate::{Candidate, Rank};
 use crate::explain::case::Case;
 use crate::explain::detectors::reports;
 use crate::explain::findings::{FirstCopy, Repeat};
-use crate::explain::index::{Event, Index, Line, grouped};
+use crate::explain::index::{Event, Index, Line, Lines, group_by};
 
 /// The first link on which a later value overtakes an earlier one, or else the different ways that they take.
 pub fn overtaking<'a>(case: &Case<'a>, earlier: &Journey<'a>, later: &Journey<'a>) -> Vec<Candidate<'a>> {
-    let run = case.run;
-    let old = earlier.operation();
-    let new = later.operation();
-    let on_link = |second: &'a Line| {
-        let mut same_link =
-            earlier.sends.iter().copied().filter(|sent| sent.hop() == second.hop() && sent.who == second.who);
-        let first = same_link.clone().next()?;
-        let (again, late) = same_link.find_map(|sent| Some((sent, run.arrival(sent)?)))?;
-        let early =
-            run.arrival(second).filter(|early| first < second && *early < late && early.who == late.who)?;
-        Some(vec![
-            Candidate::cause(Repeat::Overtaken { old, new, first, second }).blaming(case, run.loss(first)),
-            Candidate::cause(Repeat::LateCopy { old, new, again, is_repeat: again != first, late, early }),
-        ])
-    };
     let mut sends = later.sends.iter().copied().filter(|sent| !later.confirmations.contains(sent));
-    sends.find_map(on_link).unwrap_or_else(|| [earlier, later].into_iter().filter_map(way).collect())
+    if let Some(found) = sends.find_map(|second| overtaking_by(case, earlier, later, second)) {
+        return found;
+    }
+    [earlier, later].into_iter().filter_map(way).collect()
 }
 
+/// The message `second`, with the later value, arrives before any copy of the earlier value on its link.
+fn overtaking_by<'a>(
+    case: &Case<'a>,
+    earlier: &Journey<'a>,
+    later: &Journey<'a>,
+    second: &'a Line,
+) -> Option<Vec<Candidate<'a>>> {
+    let run = case.run;
+    let is_same_link = |sent: &&Line| sent.hop() == second.hop() && sent.who == second.who;
+    let copies: Lines<'a> = earlier.sends.iter().copied().filter(is_same_link).collect();
+    let first = *copies.first()?;
+    let again = copies.into_iter().find(|sent| run.arrival(sent).is_some())?;
+    let late = run.arrival(again)?;
+    let early = run.arrival(second)?;
+    let is_overtaken = first < second && early < late && early.who == late.who;
+    if !is_overtaken {
+        return None;
+    }
+    let old = earlier.operation();
+    let new = later.operation();
+    Some(vec![
+        Candidate::cause(Repeat::Overtaken { old, new, first, second }).blaming(case, run.loss(first)),
+        Candidate::cause(Repeat::LateCopy { old, new, again, is_repeat: again != first, late, early }),
+    ])
+}
+
+/// The arrival that brings a value to the first node that handles it.
 fn way<'a>(journey: &Journey<'a>) -> Option<Candidate<'a>> {
-    let brings =
-        |arrival: &&&Line| journey.done.first().is_none_or(|done| *arrival < done && arrival.who == done.who);
-    let arrival = journey.arrivals.iter().rfind(brings)?;
+    let first_done = journey.done.first();
+    let brings_value =
+        |arrival: &&Line| first_done.is_none_or(|done| arrival < done && arrival.who == done.who);
+    let arrival = journey.arrivals.iter().copied().rfind(brings_value)?;
     let begin = journey.trail.lines[0];
     Some(Candidate::cause(Repeat::Way {
         operation: journey.operation(),
@@ -51,7 +67,7 @@ pub fn repeats<'a>(case: &Case<'a>, journey: &Journey<'a>) -> Vec<Candidate<'a>>
         let down = run.next_down(first).filter(|down| *down < again);
         found.push(Candidate::cause(Repeat::SentAgain { operation, first, again, down }).blaming(case, down));
         if let Some(arrival) = run.arrival(first) {
-            let state = first_copy(run, journey, [first, arrival, again]);
+            let state = first_copy(run, journey, first, arrival, again);
             let harm = match state {
                 FirstCopy::Down(down) => Some(down),
                 FirstCopy::Answered(answer) => run.loss(answer),
@@ -83,24 +99,36 @@ fn first_repeat<'a>(run: &'a Index<'a>, journey: &Journey<'a>) -> Option<(&'a Li
         return Some((first, again));
     }
     let routes = Route::all(run);
-    let usual =
-        |hop| routes.iter().find(|route| route.hop == hop && !route.has_ranges).map_or(1, Route::usual_count);
-    let arrived = Vec::from_iter(journey.sends.iter().copied().filter(|sent| run.arrival(sent).is_some()));
-    let hops = grouped(&arrived, &Line::hop);
-    let repeats = hops.iter().filter_map(|same| Some((same[0], *same.get(usual(same[0].hop()))?)));
-    // If most values are repeated, so is the usual one.
-    let any_call = || {
-        let mut calls = hops.iter().filter(|same| same[0].is_call());
-        calls.find_map(|same| Some((same[0], *same.iter().find(|again| again.at > same[0].at)?)))
+    let usual_count = |hop| {
+        let route = routes.iter().find(|route| route.hop == hop && !route.has_ranges);
+        route.map_or(1, Route::usual_count)
     };
-    repeats.min_by_key(|(_, again)| again.id).or_else(any_call)
+    let arrived: Lines<'a> =
+        journey.sends.iter().copied().filter(|sent| run.arrival(sent).is_some()).collect();
+    let hops = group_by(&arrived, &Line::hop);
+    let extra_copies = hops.iter().filter_map(|copies| {
+        let first = copies[0];
+        let again = *copies.get(usual_count(first.hop()))?;
+        Some((first, again))
+    });
+    if let Some(earliest) = extra_copies.min_by_key(|(_, again)| again.id) {
+        return Some(earliest);
+    }
+    // If most values are repeated, so is the usual one.
+    hops.iter().filter(|copies| copies[0].is_call()).find_map(|copies| {
+        let first = copies[0];
+        let again = *copies.iter().find(|again| again.at > first.at)?;
+        Some((first, again))
+    })
 }
 
 /// Returns the state of the receiver of the message `first` when its sender sends `again`.
 fn first_copy<'a>(
     run: &'a Index<'a>,
     journey: &Journey<'a>,
-    [first, arrival, again]: [&'a Line; 3],
+    first: &'a Line,
+    arrival: &'a Line,
+    again: &'a Line,
 ) -> FirstCopy<'a> {
     if arrival > again {
         return FirstCopy::InFlight(first);
@@ -119,5 +147,9 @@ fn first_copy<'a>(
         return FirstCopy::InProgress(timer);
     }
     let loss = run.between(arrival, again).iter().find(|line| line.is_lost() && line.link() == first.link());
-    answer.or(loss.and_then(|loss| run.cause(loss))).map_or(FirstCopy::Held(again), FirstCopy::Answered)
+    let lost_answer = loss.and_then(|loss| run.cause(loss));
+    match answer.or(lost_answer) {
+        Some(answer) => FirstCopy::Answered(answer),
+        None => FirstCopy::Held(again),
+    }
 }

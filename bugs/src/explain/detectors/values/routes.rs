@@ -2,7 +2,7 @@
 
 use sim_core::collections::FxIndexMap;
 
-use crate::explain::index::{Hop, Index, Line, grouped, median};
+use crate::explain::index::{Hop, Index, Line, group_by, median};
 
 /// Number of a route's first values that show how often it normally sends a value.
 const FIRST_VALUES: usize = 21;
@@ -29,7 +29,7 @@ impl<'a> Route<'a> {
         {
             let sends =
                 Vec::from_iter(ids.iter().filter_map(|id| run.line(*id)).filter(|sent| sent.is_send()));
-            for same in grouped(&sends, &Line::hop) {
+            for same in group_by(&sends, &Line::hop) {
                 routes.entry((same[0].hop(), has_ranges)).or_default().push(same);
             }
         }

@@ -4,7 +4,7 @@ use checks::findings::Kind;
 
 use crate::explain::case::Case;
 use crate::explain::findings::{Ending, Failing};
-use crate::explain::index::{Index, Line, peers, whos};
+use crate::explain::index::{Index, Line, actors_of, peers_of};
 use crate::explain::wording::Sentence;
 use crate::explain::wording::phrases::{
     any_of, at, because, call, counted, during, gap, glossed, goes_down, kinds, names, share, so_far, trigger,
@@ -20,11 +20,11 @@ pub fn word(case: &Case<'_>, finding: &Failing<'_>) -> Sentence {
             Sentence::new(Kind::Outage, text, &[from, until])
         }
         Failing::AtMarks(ref marks) => {
-            let text = format!("{} reports {}", any_of(&whos(marks)), glossed(run, marks));
+            let text = format!("{} reports {}", any_of(&actors_of(marks)), glossed(run, marks));
             failed(case, marks, &format!("{text}, as at {}{}", at(marks[0].at), trigger(run, marks[0])))
         }
         Failing::AtLosses(ref losses) => {
-            let link = format!("from {} to {}", any_of(&peers(losses)), any_of(&whos(losses)));
+            let link = format!("from {} to {}", any_of(&peers_of(losses)), any_of(&actors_of(losses)));
             failed(
                 case,
                 losses,
@@ -35,7 +35,7 @@ pub fn word(case: &Case<'_>, finding: &Failing<'_>) -> Sentence {
         Failing::AtNodes { ref arrivals, ending, mark } => at_nodes(case, arrivals, ending, mark),
         Failing::SkippedCall { operation, answer, begin, ref usual } => {
             let mut text = format!("{} answers {} without any call", answer.who, call(run, operation));
-            text += &format!(" to {}, which most successful operations make", names(peers(usual)));
+            text += &format!(" to {}, which most successful operations make", names(peers_of(usual)));
             Sentence::new(Kind::Message, text, &[answer, begin]).citing(usual).dated()
         }
         Failing::Crossing { mark, notice, sent, last } => crossing(run, mark, notice, sent, last),
@@ -87,7 +87,7 @@ fn at_nodes(case: &Case<'_>, arrivals: &[&Line], ending: Ending<'_>, mark: Optio
     let mut sentence = failed(
         case,
         arrivals,
-        &format!("the failure leads back to {}. In the first, ", any_of(&whos(arrivals))),
+        &format!("the failure leads back to {}. In the first, ", any_of(&actors_of(arrivals))),
     );
     match ending {
         Ending::Answer(answer) => {

@@ -5,7 +5,7 @@ use sim_core::records::terminology::Roles;
 
 use crate::explain::case::Case;
 use crate::explain::findings::Leadership;
-use crate::explain::index::{Index, Line, Lines, Parties, ends, whos};
+use crate::explain::index::{Index, Line, Lines, Parties, actors_of, first_and_last};
 use crate::explain::wording::Sentence;
 use crate::explain::wording::phrases::{
     at, call, counted, during, kinds, names, role, they, times, titled, trigger,
@@ -16,7 +16,7 @@ pub fn word(case: &Case<'_>, finding: &Leadership<'_>) -> Sentence {
     match *finding {
         Leadership::Minority { operation, ref lines, ref reached, ref followers, is_exact } => {
             let request = lines[0];
-            let holders = whos(reached);
+            let holders = actors_of(reached);
             let most = if is_exact { "" } else { "at most " };
             let mut text =
                 format!("{} accepts {} at {}", titled(run, request), call(run, operation), at(request.at));
@@ -38,17 +38,17 @@ pub fn word(case: &Case<'_>, finding: &Leadership<'_>) -> Sentence {
         }
         Leadership::LeadersDown(ref downs) => Sentence::new(
             Kind::Election,
-            format!("A leader goes down {}: {}", during(downs), names(whos(downs))),
+            format!("A leader goes down {}: {}", during(downs), names(actors_of(downs))),
             downs,
         ),
         Leadership::Depositions { ref all, example } => {
-            let mut text = format!("{} down {}", they(&whos(all), "step"), during(all));
+            let mut text = format!("{} down {}", they(&actors_of(all), "step"), during(all));
             text += &format!("; {} does so{}", example.who, trigger(run, example));
             Sentence::new(Kind::Election, text, &[example]).citing(all)
         }
         Leadership::Wins(ref wins) => {
-            let (_, last) = ends(wins);
-            let text = format!("in all, {} {} {}", they(&whos(wins), "become"), last.name, during(wins));
+            let (_, last) = first_and_last(wins);
+            let text = format!("in all, {} {} {}", they(&actors_of(wins), "become"), last.name, during(wins));
             Sentence::new(Kind::Role, text, &[last]).citing(wins)
         }
         Leadership::Disruptors { ref candidacies, wins, count, depositions } => {
@@ -82,7 +82,7 @@ pub fn word(case: &Case<'_>, finding: &Leadership<'_>) -> Sentence {
 }
 
 fn standing(candidacies: &[&Line]) -> String {
-    format!("{} for election {}", they(&whos(candidacies), "stand"), during(candidacies))
+    format!("{} for election {}", they(&actors_of(candidacies), "stand"), during(candidacies))
 }
 
 fn shortfall(run: &Index<'_>, sends: &[&Line], usual: Option<usize>) -> String {
@@ -109,7 +109,7 @@ fn cut_off(
     );
     text +=
         &format!(": with itself, {} of {} nodes, which is no majority", heard.len() + 1, followers.len() + 1);
-    let reached = whos(reaching);
+    let reached = actors_of(reaching);
     if !reached.is_subset(heard) {
         text += &format!(". Its {} messages keep reaching {}", kinds(reaching), names(&reached));
         if !span.iter().any(|line| line.campaigns() && reached.contains(&*line.who)) {
@@ -129,7 +129,7 @@ fn no_winner(
     let text = format!("{}, and nobody has won by {}", standing(candidacies), at(last.at));
     let mut sentence = Sentence::new(Kind::Election, text, candidacies).citing(&[last]);
     for same in answers {
-        sentence.add(format!("; {} {}", they(&whos(same), "answer"), same[0]), same);
+        sentence.add(format!("; {} {}", they(&actors_of(same), "answer"), same[0]), same);
     }
     if !lost.is_empty() {
         sentence.add(format!("; {} of {} never arrive", lost.len(), counted(requests, "request")), lost);

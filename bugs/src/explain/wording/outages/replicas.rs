@@ -4,7 +4,7 @@ use checks::findings::Kind;
 
 use crate::explain::case::Case;
 use crate::explain::findings::Replica;
-use crate::explain::index::{Index, Line, Party, whos};
+use crate::explain::index::{Index, Line, Party, actors_of};
 use crate::explain::wording::Sentence;
 use crate::explain::wording::phrases::{
     at, call, counted, during, gap, if_lost, kinds, names, on, quoted, so_far, span, they, trigger,
@@ -16,7 +16,7 @@ pub fn word(case: &Case<'_>, finding: &Replica<'_>) -> Sentence {
         Replica::Accusations { ref lines, total, are_faulty } => {
             let mut text = format!(
                 "{} running nodes dead {}, of {total} in all",
-                they(&whos(lines), "declare"),
+                they(&actors_of(lines), "declare"),
                 during(lines)
             );
             if are_faulty {

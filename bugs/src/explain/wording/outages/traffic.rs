@@ -4,7 +4,7 @@ use checks::findings::Kind;
 use sim_core::types::number::whole;
 
 use crate::explain::findings::{LossNote, Side, Traffic};
-use crate::explain::index::{Line, ends, peers, whos};
+use crate::explain::index::{Line, actors_of, first_and_last, peers_of};
 use crate::explain::wording::Sentence;
 use crate::explain::wording::phrases::{at, because, counted, during, kinds, names, span, they};
 
@@ -12,7 +12,7 @@ pub fn word(finding: &Traffic<'_>) -> Sentence {
     match finding {
         Traffic::Losses { losses, note } => lost(losses, note),
         Traffic::Split { blocked, sides, spares } => {
-            let (first, last) = ends(blocked);
+            let (first, last) = first_and_last(blocked);
             let mut clauses = Vec::from_iter(sides.iter().map(side));
             if !spares.is_empty() {
                 clauses.push(format!("it drops none to {}", names(spares)));
@@ -23,7 +23,7 @@ pub fn word(finding: &Traffic<'_>) -> Sentence {
         }
         Traffic::Queueing { waiting, handled, median, longest, timers_are_prompt } => {
             let mut text =
-                format!("The messages that {} {}", they(&whos(waiting), "handle"), during(handled));
+                format!("The messages that {} {}", they(&actors_of(waiting), "handle"), during(handled));
             text += &format!(" have waited there: {} in the median, up to {}", span(*median), span(*longest));
             if *timers_are_prompt {
                 text += ". Timers there fire on time";
@@ -40,8 +40,8 @@ fn side(Side { nodes, hear, reach }: &Side<'_>) -> String {
 }
 
 fn lost(losses: &[&Line], note: &LossNote<'_>) -> Sentence {
-    let mut text = format!("A message of kind {} from {}", kinds(losses), names(peers(losses)));
-    text += &format!(" to {} is lost {}: {}", names(whos(losses)), during(losses), because(losses[0]));
+    let mut text = format!("A message of kind {} from {}", kinds(losses), names(peers_of(losses)));
+    text += &format!(" to {} is lost {}: {}", names(actors_of(losses)), during(losses), because(losses[0]));
     let mut sentence = Sentence::new(Kind::LostMessage, text, losses);
     match note {
         LossNote::TooLarge { bytes, mtu, passing } => {
@@ -58,8 +58,8 @@ fn lost(losses: &[&Line], note: &LossNote<'_>) -> Sentence {
                 sentence.text += &format!(", while {} up", they(others, "are"));
             }
             if !turns.is_empty() {
-                let (early, late) = ends(turns);
-                let turning = format!("{} to them", they(&peers(turns), "turn"));
+                let (early, late) = first_and_last(turns);
+                let turning = format!("{} to them", they(&peers_of(turns), "turn"));
                 sentence.add(
                     format!(". After the first loss, {turning} between {} and {}", at(early.at), at(late.at)),
                     turns,

@@ -6,7 +6,7 @@ use sim_core::types::number::whole;
 
 use crate::explain::case::Case;
 use crate::explain::findings::{Resend, Trend};
-use crate::explain::index::{Index, Line, Lines, ends, peers, whos};
+use crate::explain::index::{Index, Line, Lines, actors_of, first_and_last, peers_of};
 use crate::explain::wording::Sentence;
 use crate::explain::wording::phrases::{at, counted, during, gap, names, quoted, so_far, span, they, times};
 
@@ -49,7 +49,7 @@ fn after_faults(run: &Index<'_>, line: &Line) -> String {
 }
 
 fn latest<'a>(groups: &[Lines<'a>]) -> &'a Line {
-    groups.iter().map(|same| ends(same).1).max_by_key(|last| last.id).expect("a trend has events")
+    groups.iter().map(|same| first_and_last(same).1).max_by_key(|last| last.id).expect("a trend has events")
 }
 
 fn resend(run: &Index<'_>, resend: &Resend<'_>) -> Sentence {
@@ -64,7 +64,8 @@ fn resend(run: &Index<'_>, resend: &Resend<'_>) -> Sentence {
         format!("the same {}", counted(repeated.len(), noun))
     };
     let repeats = counted(all.len() - usual * repeated.len(), "repeat");
-    let mut text = format!("{} {what} to {} again and again", they(&whos(&all), "send"), names(peers(&all)));
+    let mut text =
+        format!("{} {what} to {} again and again", they(&actors_of(&all), "send"), names(peers_of(&all)));
     text += &format!(": {repeats} until {}{}", at(last.at), after_faults(run, last));
     text += &format!(". The content of {} goes out {}", worst[0], times(worst.len()));
     let mut sentence = Sentence::new(Kind::Retry, text, worst).citing(&[last, fresh]);
@@ -88,7 +89,7 @@ fn new_marks(run: &Index<'_>, groups: &[Lines<'_>]) -> Sentence {
     for (position, same) in groups.iter().enumerate() {
         let separator = if position == 0 { ", " } else { "; " };
         sentence.add(
-            format!("{separator}{} {} {}", they(&whos(same), "report"), same[0], times(same.len())),
+            format!("{separator}{} {} {}", they(&actors_of(same), "report"), same[0], times(same.len())),
             same,
         );
     }

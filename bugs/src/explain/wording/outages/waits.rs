@@ -7,7 +7,7 @@ use sim_core::types::number::whole;
 
 use crate::explain::case::Case;
 use crate::explain::findings::Waiting;
-use crate::explain::index::{Event, Index, Line, Lines, Probe, ends, peers, whos};
+use crate::explain::index::{Event, Index, Line, Lines, Probe, actors_of, first_and_last, peers_of};
 use crate::explain::wording::Sentence;
 use crate::explain::wording::phrases::{
     at, call, counted, during, gap, if_lost, item, kinds, names, quoted, replies, settings, share, span,
@@ -25,8 +25,8 @@ pub fn word(case: &Case<'_>, finding: &Waiting<'_>) -> Sentence {
         Waiting::RoundTrips { operation, begin, end, ref sends } => {
             let mut text =
                 format!("No single wait dominates the {} of {}", gap(begin, end), call(run, operation));
-            text += &format!(". For it, {} {}", they(&whos(sends), "send"), kinds(sends));
-            text += &format!(" to {} {}", names(peers(sends)), during(sends));
+            text += &format!(". For it, {} {}", they(&actors_of(sends), "send"), kinds(sends));
+            text += &format!(" to {} {}", names(peers_of(sends)), during(sends));
             Sentence::new(Kind::Wait, text, sends).citing(&[begin, end])
         }
         Waiting::Work { now, ref probes } => {
@@ -41,7 +41,7 @@ pub fn word(case: &Case<'_>, finding: &Waiting<'_>) -> Sentence {
             Sentence::new(Kind::State, format!("{node} shows {}", settings(fields)), &[now])
         }
         Waiting::Imbalance { node, own, ref calls } => {
-            let (first, last) = ends(calls);
+            let (first, last) = first_and_last(calls);
             let mut text = format!(
                 "From {} to {}, {own} of the {}",
                 at(first.at),
@@ -77,7 +77,7 @@ pub fn word(case: &Case<'_>, finding: &Waiting<'_>) -> Sentence {
         Waiting::Idle { operation, arrival, next, ref elsewhere, piled } => {
             let mut text = format!(
                 "Meanwhile, {} {}",
-                they(&whos(elsewhere), "complete"),
+                they(&actors_of(elsewhere), "complete"),
                 counted(elsewhere.len(), "other")
             );
             text += &format!(". {} does not hand {} to them", arrival.peer, item(run, operation));
@@ -89,8 +89,8 @@ pub fn word(case: &Case<'_>, finding: &Waiting<'_>) -> Sentence {
 
 fn longest(case: &Case<'_>, starts: &[&Line], example: &Line, median: SimDuration) -> Sentence {
     let name = quoted(example.name);
-    let nodes = names(whos(starts));
-    let others = names(peers(starts));
+    let nodes = names(actors_of(starts));
+    let others = names(peers_of(starts));
     let place = match example.event {
         Event::Send { .. } | Event::Attempt | Event::Reply { .. } => {
             format!("for the message {name} from {nodes} to be handled by {others}")
@@ -108,7 +108,7 @@ fn longest(case: &Case<'_>, starts: &[&Line], example: &Line, median: SimDuratio
 
 fn callers(now: &Line, calls: &[Lines<'_>]) -> Sentence {
     let all = calls.concat();
-    let part = |own: &Lines<'_>| format!("{} from {}", whole(own.len() as u64), names(whos(own)));
+    let part = |own: &Lines<'_>| format!("{} from {}", whole(own.len() as u64), names(actors_of(own)));
     let parts = Vec::from_iter(calls.iter().map(part)).join("; ");
     let text = format!("{} has {} to answer: {parts}", all[0].peer, counted(all.len(), "call"));
     let firsts = Vec::from_iter(calls.iter().map(|own| own[0]));

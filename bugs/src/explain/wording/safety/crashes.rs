@@ -5,7 +5,7 @@ use sim_core::faults::Fault;
 
 use crate::explain::case::Case;
 use crate::explain::findings::{Crash, EarlyAnswer, Sign};
-use crate::explain::index::{Index, Line, whos};
+use crate::explain::index::{Index, Line, actors_of};
 use crate::explain::trials::{Crashes, Edit, Made, TrialResult};
 use crate::explain::wording::Sentence;
 use crate::explain::wording::phrases::{at, call, goes_down, names, role, shown, they};
@@ -91,7 +91,7 @@ fn unsynced(case: &Case<'_>, early: &EarlyAnswer<'_>, others: &[&Line], later: &
     let wrote = if write.is_arrival() { format!("on {write}") } else { format!("at {}", at(write.at)) };
     sentence.add(format!(". What it wrote {wrote} is not durable yet"), pending_sync.as_slice());
     if !others.is_empty() {
-        sentence.add(format!(". {} unsynced writes too", they(&whos(others), "lose")), others);
+        sentence.add(format!(". {} unsynced writes too", they(&actors_of(others), "lose")), others);
     }
     if !later.is_empty() {
         let times = names(later.iter().map(|down| at(down.at)));

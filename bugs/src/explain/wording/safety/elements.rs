@@ -4,7 +4,7 @@ use checks::findings::Kind;
 
 use crate::explain::case::Case;
 use crate::explain::findings::{Element, Omission};
-use crate::explain::index::{Line, ends, grouped, peers, whos};
+use crate::explain::index::{Line, actors_of, first_and_last, group_by, peers_of};
 use crate::explain::wording::Sentence;
 use crate::explain::wording::phrases::{
     at, counted, during, goes_down, if_lost, names, outcome, quoted, they,
@@ -18,21 +18,21 @@ pub fn word(case: &Case<'_>, finding: &Element<'_>) -> Sentence {
         Element::Unreached { value, request, reply, ref arrivals } => {
             let mut text =
                 format!("No message with {value} reaches {} before its read at {}", reply.who, at(reply.at));
-            text += &format!(". Only {} it", they(&whos(arrivals), "receive"));
+            text += &format!(". Only {} it", they(&actors_of(arrivals), "receive"));
             Sentence::new(Kind::LostValue, text, &[request, reply]).citing(arrivals)
         }
         Element::Lost { value, ref sends, reply } => {
-            let (_, last) = ends(sends);
+            let (_, last) = first_and_last(sends);
             let mut text =
-                format!("{} {value} to {} {}", they(&whos(sends), "send"), last.peer, during(sends));
+                format!("{} {value} to {} {}", they(&actors_of(sends), "send"), last.peer, during(sends));
             text += &format!(", last in {last}{}", if_lost(case.run, last));
             text += ". No later message brings it there before the read";
             Sentence::new(Kind::LostMessage, text, &[last, reply]).citing(sends)
         }
         Element::Links { ref firsts, until } => {
-            let mut senders = grouped(firsts, &|sent| sent.who.id);
+            let mut senders = group_by(firsts, &|sent| sent.who.id);
             senders.sort_by_key(|own| own[0].who.id);
-            let link = |own: &Vec<&Line>| format!("from {} only to {}", own[0].who, names(peers(own)));
+            let link = |own: &Vec<&Line>| format!("from {} only to {}", own[0].who, names(peers_of(own)));
             let links = Vec::from_iter(senders.iter().map(link)).join("; ");
             let text = format!("every {} before {} goes {links}", quoted(firsts[0].name), at(until.at));
             Sentence::new(Kind::Message, text, firsts).citing(&[until])
@@ -89,7 +89,7 @@ fn omission(case: &Case<'_>, omission: &Omission<'_>) -> Sentence {
         return sentence;
     }
     let samples =
-        Vec::from_iter(grouped(later, &|sent| sent.name).iter().take(SAMPLES_MAX).map(|same| same[0]));
+        Vec::from_iter(group_by(later, &|sent| sent.name).iter().take(SAMPLES_MAX).map(|same| same[0]));
     let count = counted(later.len(), "later message");
     let text =
         format!(". {peer} gets {count} from {holder}, such as {}, but none has {value}", names(&samples));

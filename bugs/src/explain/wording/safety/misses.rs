@@ -5,7 +5,7 @@ use sim_core::Value;
 
 use crate::explain::case::Case;
 use crate::explain::findings::Miss;
-use crate::explain::index::{Index, Line, peers};
+use crate::explain::index::{Index, Line, peers_of};
 use crate::explain::trail::Trail;
 use crate::explain::wording::Sentence;
 use crate::explain::wording::phrases::{
@@ -20,7 +20,7 @@ pub fn word(case: &Case<'_>, finding: &Miss<'_>) -> Sentence {
         Miss::Lost { request, first, loss, ref row, reply } => {
             let mut sentence = lost(run, &missed, request, first, loss);
             if row.len() > 1 {
-                let them = names(peers(row));
+                let them = names(peers_of(row));
                 sentence.text += &format!(
                     ". Every {} that it sends to {them} is lost, {}",
                     quoted(first.name),
@@ -35,7 +35,7 @@ pub fn word(case: &Case<'_>, finding: &Miss<'_>) -> Sentence {
         }
         Miss::CutOff { request, reply, ref losses } => {
             let mut text = format!("{} gets {missed} at {}", request.who, at(request.at));
-            text += &format!(". No later message from {} reaches {}", names(peers(losses)), reply.who);
+            text += &format!(". No later message from {} reaches {}", names(peers_of(losses)), reply.who);
             text += &format!(" before it answers {} at {}", reading(case), at(reply.at));
             text += &format!(". One is lost at {}: {}", at(losses[0].at), because(losses[0]));
             Sentence::new(Kind::LostMessage, text, losses).citing(&[request, reply])
@@ -57,7 +57,7 @@ pub fn word(case: &Case<'_>, finding: &Miss<'_>) -> Sentence {
         }
         Miss::Skipped { reply, ref onward } => {
             let sending =
-                format!("{} sends {} only to {}", onward[0].who, kinds(onward), names(peers(onward)));
+                format!("{} sends {} only to {}", onward[0].who, kinds(onward), names(peers_of(onward)));
             stale(case, reply, &format!(". For {missed}, {sending}"), onward)
         }
         Miss::Ignored { reply, arrival } => {

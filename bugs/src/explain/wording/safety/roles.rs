@@ -4,7 +4,7 @@ use checks::findings::Kind;
 
 use crate::explain::case::Case;
 use crate::explain::findings::{Handover, Role, Takeover};
-use crate::explain::index::{Index, Line, peers};
+use crate::explain::index::{Index, Line, peers_of};
 use crate::explain::wording::Sentence;
 use crate::explain::wording::phrases::{
     at, call, during, from_each, gap, goes_down, names, quoted, reading, role, titled, trigger,
@@ -39,8 +39,12 @@ pub fn word(case: &Case<'_>, finding: &Role<'_>) -> Sentence {
             Sentence::new(Kind::Role, text, &[request, begin])
         }
         Role::Elected { begin, ref votes } => {
-            let mut text =
-                format!("{} has {} votes, with {}", begin.who, tally(run, begin, votes), names(peers(votes)));
+            let mut text = format!(
+                "{} has {} votes, with {}",
+                begin.who,
+                tally(run, begin, votes),
+                names(peers_of(votes))
+            );
             text += &format!(", and becomes {}", role(run, begin));
             Sentence::new(Kind::Role, text, &[begin]).citing(votes)
         }
@@ -64,7 +68,7 @@ pub fn word(case: &Case<'_>, finding: &Role<'_>) -> Sentence {
 
 /// Returns `3 of 5` for a node and the senders of its votes.
 fn tally(run: &Index<'_>, begin: &Line, votes: &[&Line]) -> String {
-    format!("{} of {}", peers(votes).len() + 1, run.siblings(&begin.who).len() + 1)
+    format!("{} of {}", peers_of(votes).len() + 1, run.siblings(&begin.who).len() + 1)
 }
 
 fn takeover(run: &Index<'_>, takeover: &Takeover<'_>) -> Sentence {

@@ -7,7 +7,7 @@ use sim_core::records::terminology::Roles;
 
 use crate::explain::case::Case;
 use crate::explain::findings::State;
-use crate::explain::index::{Index, Line, Parties, StateChange, is_nothing, whos};
+use crate::explain::index::{Index, Line, Parties, StateChange, actors_of, is_nothing};
 use crate::explain::wording::Sentence;
 use crate::explain::wording::phrases::{
     at, names, on, on_labelled, reading, role, shown, so_far, they, titled,
@@ -150,7 +150,7 @@ fn changes(run: &Index<'_>, group: &[&StateChange], has_trigger: bool) -> Senten
     // Nodes that follow much later get a time of their own.
     let (together, later) =
         lines.split_at(lines.partition_point(|line| line.at.since(lines[0].at) < TOGETHER));
-    let nodes = whos(together);
+    let nodes = actors_of(together);
     let StateChange { before, after, .. } = change;
     let is_entry = change.field().term.is_some();
     let is_deleted = is_nothing(after.content());

@@ -4,7 +4,7 @@ use checks::findings::Kind;
 
 use crate::explain::case::Case;
 use crate::explain::findings::{Harm, HolderDown, Lost, Succession};
-use crate::explain::index::{Index, Line, peers, whos};
+use crate::explain::index::{Index, Line, actors_of, peers_of};
 use crate::explain::wording::Sentence;
 use crate::explain::wording::phrases::{
     at, call, glossed, goes_down, if_lost, item, kinds, names, settings, so_far, they, times, trigger,
@@ -28,7 +28,7 @@ pub fn word(case: &Case<'_>, finding: &Lost<'_>) -> Sentence {
             let text = format!("{} answers the earlier attempt with {reply}", reply.who);
             let mut sentence = Sentence::new(Kind::Retry, text, &[reply]).dated();
             for same in marks {
-                sentence.add(format!(", after {} {}", they(&whos(same), "report"), same[0]), same);
+                sentence.add(format!(", after {} {}", they(&actors_of(same), "report"), same[0]), same);
             }
             sentence
         }
@@ -63,8 +63,8 @@ pub fn word(case: &Case<'_>, finding: &Lost<'_>) -> Sentence {
             Sentence::new(Kind::LostValue, text, &[arrival]).citing(answer.as_slice()).dated()
         }
         Lost::MissingHop { operation, last, ref others } => {
-            let mut text = format!("{} never gets from {}", item(run, operation), names(whos(others)));
-            text += &format!(" to {}{}", names(peers(others)), so_far(run));
+            let mut text = format!("{} never gets from {}", item(run, operation), names(actors_of(others)));
+            text += &format!(" to {}{}", names(peers_of(others)), so_far(run));
             text += &format!(". Messages like {} carry other values that way", others[0]);
             Sentence::new(Kind::LostValue, text, &[last]).citing(others)
         }

@@ -4,7 +4,7 @@ use checks::findings::Kind;
 
 use crate::explain::case::Case;
 use crate::explain::findings::{FirstCopy, Repeat};
-use crate::explain::index::{Line, ends};
+use crate::explain::index::{Line, first_and_last};
 use crate::explain::wording::Sentence;
 use crate::explain::wording::phrases::{at, gap, glossed, goes_down, if_lost, item, names, trigger};
 
@@ -70,7 +70,7 @@ pub fn word(case: &Case<'_>, finding: &Repeat<'_>) -> Sentence {
         Repeat::HandledTwice { operation, ref done } => {
             let each = names(done.iter().map(|done| format!("by {} at {}", done.who, at(done.at))));
             let text = format!("{} is handled {each}", item(run, operation));
-            Sentence::new(Kind::RepeatedValue, text, &[ends(done).1]).citing(done)
+            Sentence::new(Kind::RepeatedValue, text, &[first_and_last(done).1]).citing(done)
         }
     }
 }
