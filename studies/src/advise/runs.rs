@@ -210,9 +210,9 @@ fn run_with_final_reads(
 ) -> Outcome {
     let keys = audit::written_keys(&RunRequest::new(loaded, seed).pulse(pulse).record().history.entries);
     let scenario = with_final_reads(&loaded.scenario, &keys, spacing);
-    let audited = ValidScenario { scenario, ..loaded.clone() };
-    let record = RunRequest::new(&audited, seed).pulse(pulse).record();
-    if limits::reached(&audited.scenario, &record).is_some() {
+    let with_reads = ValidScenario { scenario, ..loaded.clone() };
+    let record = RunRequest::new(&with_reads, seed).pulse(pulse).record();
+    if limits::reached(&with_reads.scenario, &record).is_some() {
         return Outcome::of(loaded, record, &RunOptions { unchecked: true });
     }
     let (all, end): (&[Entry], _) = (&record.history.entries, Time::ZERO + loaded.scenario.run.duration);
@@ -223,7 +223,7 @@ fn run_with_final_reads(
         (audited::OPERATIONS, all.len() as f64),
         (audited::CONSISTENCY, f64::from(audit::consistency(all) as u8)),
         (audited::OUTAGE, audit::longest_wait(entries, record.clients.len() as u32, end).as_ms_f64()),
-        (audited::MISSING_FAULTS, scenario.faults.len().saturating_sub(injected.len()) as f64),
+        (audited::MISSING_FAULTS, with_reads.scenario.faults.len().saturating_sub(injected.len()) as f64),
         (audited::LOST, loss.writes as f64),
         (audited::STRETCH, loss.age.as_ms_f64()),
         (audited::UNREAD_KEYS, loss.unread_keys as f64),
