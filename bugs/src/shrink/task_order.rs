@@ -6,7 +6,7 @@ use scenarios::runner::failure::oracle::FailureOracle;
 use scenarios::runner::runtime::DelayLog;
 use scenarios::runner::{Panics, RunRequest};
 use sim_core::nodes::tasks::TaskDelay;
-use sim_core::{SimDuration, Time};
+use sim_core::SimDuration;
 
 use super::ddmin::{CHUNKS_MAX, ddmin};
 
