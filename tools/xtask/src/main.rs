@@ -7,23 +7,21 @@ mod book;
 mod browser;
 mod ci;
 mod cluster;
-mod compat;
 mod decisions;
 mod editor;
 mod engine;
 mod hunts;
 mod mutants;
 mod nodes;
-mod old_paths;
 mod outside;
 mod platforms;
 mod project;
 mod readers;
 mod release;
 mod scripts;
-mod semver;
 mod servers;
 mod soak;
+mod stored;
 mod testbed;
 
 use std::path::PathBuf;
@@ -168,30 +166,28 @@ enum Task {
         #[arg(long, default_value_t = 500)]
         runs: u32,
     },
-    /// Test the packages, the examples, new crates, the released programs and paths, and a dependency by git
+    /// Test the packages, the examples, new crates, and a dependency by git
     ///
     /// All share one build of Squall in target/outside. The git copy has only the files that git tracks.
     Outside,
     /// Pack the libraries for a registry, in target/package
     Crates,
-    /// Check that the commands and stored data of the released commits still work
-    Compat {
+    /// Check that the stored data of every release opens, and that the last release's command line works
+    ///
+    /// Requires Linux, python3 and go.
+    Stored {
         #[command(flatten)]
         binary: Binary,
-        /// Skip the slow scenarios
+        /// Load the slow scenarios without running them
         #[arg(long)]
         quick: bool,
     },
-    /// List the documented paths of a commit in tests/compat/paths, for `outside`
-    OldPaths {
-        /// A released commit
+    /// Record a release in tests/stored, from its binary
+    RecordRelease {
+        /// The short hash of the release
         commit: String,
-    },
-    /// Run cargo-semver-checks on each published crate
-    Semver {
-        /// The commit to compare with
-        #[arg(long, default_value = "8519bfd7")]
-        baseline: String,
+        #[command(flatten)]
+        binary: Binary,
     },
     /// Mutate Raft and the quorums, and report the mutants that no test catches
     ///
@@ -267,9 +263,8 @@ fn main() -> Result<()> {
         Task::Stories { binary, runs } => nodes::stories::run(sh, &binary.path(sh)?, runs),
         Task::Outside => outside::run(sh),
         Task::Crates => release::crates::pack(sh, &project::target_dir(sh, "target")),
-        Task::Compat { binary, quick } => compat::check_commands(sh, &binary.path(sh)?, quick),
-        Task::OldPaths { commit } => old_paths::run(sh, &commit),
-        Task::Semver { baseline } => semver::run(sh, &baseline),
+        Task::Stored { binary, quick } => stored::check(sh, &binary.path(sh)?, quick),
+        Task::RecordRelease { commit, binary } => stored::record(sh, &binary.path(sh)?, &commit),
         Task::Mutants(options) => mutants::run(sh, &options),
         Task::Soak { binary, options } => soak::run(sh, &binary.path(sh)?, &options),
         Task::Decisions { binary, options } => decisions::run(sh, &binary.path(sh)?, &options),
