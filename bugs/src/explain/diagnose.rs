@@ -156,8 +156,9 @@ impl<'a> FailingRun<'a> {
     /// Makes the part of a diagnosis that takes hundreds of runs.
     #[must_use]
     pub fn diagnose(&self, loaded: &ValidScenario, story: Explanation) -> (Diagnosis, Vec<FaultLine>) {
-        let (FailingRun { outcome, failed, judge }, scenario, seed) =
-            (self, &loaded.scenario, self.judge.seed);
+        let FailingRun { outcome, failed, judge } = self;
+        let scenario = &loaded.scenario;
+        let seed = judge.seed;
         let failure = Failure::of(scenario, &outcome.record, failed);
         // Only a run to its end can pass, and that may be far longer than one that a violation has stopped.
         let fate = |scenario: &Scenario| {
@@ -183,7 +184,8 @@ impl<'a> FailingRun<'a> {
             // Bisect for the instant at which the probability of failure is halfway between `chance`, the rate over all
             // seeds, and 1.
             let midway = f64::midpoint(chance, 1.0);
-            let (mut open, mut closed) = ((Time::ZERO, chance), (proven, 1.0));
+            let mut open = (Time::ZERO, chance);
+            let mut closed = (proven, 1.0);
             for _ in 0..BISECTION_STEPS {
                 let at = Time(u64::midpoint(open.0.0, closed.0.0));
                 if closed.0.since(open.0) <= SimDuration(1_000) {
@@ -215,7 +217,8 @@ impl<'a> FailingRun<'a> {
             .iter()
             .map(|line| (line.label.clone(), line.role.clone().unwrap_or(FaultRole::None)))
             .collect();
-        let (check, detail) = (failed.name.clone(), failed.detail.clone());
+        let check = failed.name.clone();
+        let detail = failed.detail.clone();
         (Diagnosis { check, detail, story, chance, decided, faults, passing }, lines)
     }
 }
@@ -326,7 +329,8 @@ fn first_divergence(
 
 /// Returns a run's trace lines up to `until`, except those that inject a fault or scheduled change named `kind`.
 fn lines_without(kind: &str, loaded: &ValidScenario, seed: u64, until: Time) -> Vec<TraceLine> {
-    let (mut lines, mut injected) = (Vec::new(), InjectedKinds(Vec::new()));
+    let mut lines = Vec::new();
+    let mut injected = InjectedKinds(Vec::new());
     let trace = named_trace(&loaded.scenario, Time::ZERO, |line: TraceLine| lines.push(line));
     let request = RunRequest::new(loaded, seed).until(until).panics(Panics::Record);
     request.observer(&mut (trace, &mut injected)).record();

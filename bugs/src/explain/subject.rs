@@ -85,7 +85,8 @@ const UNCLEAR: Found = (Symptom::Metric(None), Vec::new());
 
 impl Subject {
     pub fn of(loaded: &ValidScenario, outcome: &Outcome, failed: &CheckResult) -> Subject {
-        let (record, all) = (&outcome.record, &outcome.record.history.entries);
+        let record = &outcome.record;
+        let all = &outcome.record.history.entries;
         let (symptom, mut operations) = match &failed.verdict {
             Verdict::Fail(witness) => symptom(&loaded.scenario, record, &failed.name, witness),
             _ => UNCLEAR,
@@ -204,7 +205,8 @@ impl Subject {
 }
 
 fn symptom(scenario: &Scenario, record: &Record, name: &str, witness: &Witness) -> Found {
-    let (phases, named) = (phases(scenario), |symptom| (symptom, witness.entries.clone()));
+    let phases = phases(scenario);
+    let named = |symptom| (symptom, witness.entries.clone());
     let Some(check) = scenario.all_checks().find(|check| check.name() == name) else {
         return named(match name {
             panics::CHECK => Symptom::Panic,
@@ -221,7 +223,8 @@ fn symptom(scenario: &Scenario, record: &Record, name: &str, witness: &Witness) 
         CheckSpec::Recovers(_) => failed(record, phases.heal_at, Time::NEVER),
         CheckSpec::Share { from, until, .. } => failed(record, Time::ZERO + *from, Time::ZERO + *until),
         CheckSpec::Latency { below: bound, .. } | CheckSpec::Objective { within: bound, .. } => {
-            let (slow, failed) = (slow(record, *bound), failed(record, Time::ZERO, Time::NEVER));
+            let slow = slow(record, *bound);
+            let failed = failed(record, Time::ZERO, Time::NEVER);
             let counts_failures = slow.1.is_empty() || matches!(check, CheckSpec::Objective { .. });
             if counts_failures && failed.1.len() >= slow.1.len() { failed } else { slow }
         }
@@ -273,7 +276,8 @@ fn of_metric(record: &Record, metric: &str, max: f64) -> Found {
 /// Finds the operations that began in an interval and did not succeed. Those that the end of the run cut short count
 /// only if there are no others.
 fn failed(record: &Record, from: Time, until: Time) -> Found {
-    let (all, in_flight) = (&record.history.entries, InFlight::of(record));
+    let all = &record.history.entries;
+    let in_flight = InFlight::of(record);
     let found =
         (0..all.len()).filter(|index| !all[*index].is_ok() && (from..until).contains(&all[*index].invoked));
     let (cut, failed): (Vec<usize>, Vec<usize>) = found.partition(|index| in_flight.contains(&all[*index]));

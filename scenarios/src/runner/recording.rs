@@ -133,8 +133,7 @@ fn repeat(
     let request = RunRequest::new(&repeated, record.seed).panics(Panics::Record).without_samples();
     let mut run = request.observer(recorder.erased()).start();
     run.advance(record.ended);
-    let ended = run.world().now();
-    drop(run);
+    let ended = run.into_world().now();
     finish(recorder, ended, loaded, outcome)
 }
 

@@ -57,7 +57,7 @@ pub fn inspect(loaded: &ValidScenario, seed: u64, at: Time) -> Inspection {
     let model = scenario.model.get();
     let mut run = RunRequest::new(loaded, seed).panics(Panics::Propagate).without_samples().start();
     run.advance(at);
-    let world = run.world();
+    let world = run.into_world();
     let names = names(scenario, model);
     let (states, now, events) = (world.states(), world.now(), world.events());
     let nodes = (0..states.len() as u32).map(Peer::node).map(|node| {

@@ -60,7 +60,8 @@ pub fn action_groups<'a>(
 ) -> Vec<Lines<'a>> {
     let told = BTreeSet::from_iter(told.iter().map(|line| line.hop()));
     let is_new_action = |line: &&Line| case.run.is_action(line) && !told.contains(&line.hop());
-    let mut groups = group_by(&Vec::from_iter(lines.into_iter().filter(is_new_action)), &Line::hop);
+    let actions: Vec<_> = lines.into_iter().filter(is_new_action).collect();
+    let mut groups = group_by(&actions, &Line::hop);
     groups.truncate(ACTIONS_MAX);
     groups
 }

@@ -9,7 +9,7 @@ use sim_core::{Time, Value};
 use crate::explain::candidate::{Candidate, Rank};
 use crate::explain::case::Case;
 use crate::explain::findings::Report;
-use crate::explain::index::{Event, Line, Lines, Party, first_to_each, group_by};
+use crate::explain::index::{Event, Index, Line, Lines, Party, first_to_each, group_by};
 use crate::explain::trail::Trail;
 
 /// Maximum number of an example's messages that a story lists.
@@ -68,38 +68,59 @@ pub fn inputs<'a>(case: &Case<'a>, node: &Party, lines: &'a [Line]) -> Vec<Candi
 /// operation, and the last line of any other node, such as an autoscaler. Omits a remark that is `cited`.
 pub fn logs<'a>(case: &Case<'a>, trail: &Trail<'a>, cited: &BTreeSet<u64>) -> Vec<Candidate<'a>> {
     let run = case.run;
-    let is_log = |line: &&Line| line.event == Event::Log && run.logged(line) != Logged::State;
-    let log = |line, handler| Candidate::new(Rank::Key, Report::Log { line, handler });
     let before = run.before(trail.end);
     if !run.has_processes() {
-        let logs = Vec::from_iter(before.iter().rev().filter(is_log));
-        return group_by(&logs, &|line| line.who.id).iter().take(2).map(|own| log(own[0], None)).collect();
+        let newest_first: Lines<'a> = before.iter().rev().filter(|line| is_log(run, line)).collect();
+        let by_node = group_by(&newest_first, &|line| line.who.id);
+        return by_node.iter().take(2).map(|logs| log(logs[0], None)).collect();
     }
-    let boots = before.iter().rev().filter(|line| line.event == Event::Boot && line.at > Time::ZERO);
-    let mut boots =
-        Vec::from_iter(group_by(&Vec::from_iter(boots), &|boot| boot.who.id).iter().map(|own| own[0]));
-    // The last event that a cause cites is the closest to the failure.
-    let mention =
-        |boot: &Line| cited.iter().rfind(|id| run.line(**id).is_some_and(|line| line.who == boot.who));
-    boots.sort_by_key(|boot| Reverse(mention(boot)));
-    let lines = boots
-        .iter()
-        .enumerate()
-        .flat_map(|(place, boot)| run.effects(boot).filter(is_log).take(if place == 0 { 2 } else { 1 }));
-    let distinct = group_by(&Vec::from_iter(lines), &|line| &*line.text);
-    let mut found =
-        Vec::from_iter(distinct.iter().take(BOOT_LOGS_MAX).map(|same| log(same[0], run.cause(same[0]))));
-    let traceback = before.iter().filter(|line| line.is_mark()).find_map(|mark| {
-        let lines = Vec::from_iter(run.after(mark).iter().take_while(is_log));
-        // An error that the client takes for a result, such as a missing key, is no news.
-        let is_result =
-            trail.entry.is_ok() && run.cause(mark).is_some_and(|step| run.effects(step).any(Line::is_reply));
-        let is_news =
-            lines.len() > 1 || trail.lines.contains(&mark) && !cited.contains(&mark.id) && !is_result;
-        Some(Report::Traceback { mark, last: lines.last().filter(|_| is_news)? })
-    });
-    found.extend(traceback.map(|traceback| Candidate::new(Rank::Key, traceback)));
+    let mut found = boot_logs(run, before, cited);
+    let mut marks = before.iter().filter(|line| line.is_mark());
+    found.extend(marks.find_map(|mark| traceback(run, trail, mark, cited)));
     found
+}
+
+fn is_log(run: &Index<'_>, line: &Line) -> bool {
+    line.event == Event::Log && run.logged(line) != Logged::State
+}
+
+fn log<'a>(line: &'a Line, handler: Option<&'a Line>) -> Candidate<'a> {
+    Candidate::new(Rank::Key, Report::Log { line, handler })
+}
+
+/// The first lines that each process logs at its last restart among `lines`.
+fn boot_logs<'a>(run: &'a Index<'a>, lines: &'a [Line], cited: &BTreeSet<u64>) -> Vec<Candidate<'a>> {
+    let is_restart = |line: &&Line| line.event == Event::Boot && line.at > Time::ZERO;
+    let newest_first: Lines<'a> = lines.iter().rev().filter(is_restart).collect();
+    let by_node = group_by(&newest_first, &|boot| boot.who.id);
+    let mut boots: Lines<'a> = by_node.iter().map(|boots| boots[0]).collect();
+    // The last event that a cause cites is the closest to the failure.
+    let last_mention =
+        |boot: &Line| cited.iter().rfind(|id| run.line(**id).is_some_and(|line| line.who == boot.who));
+    boots.sort_by_key(|boot| Reverse(last_mention(boot)));
+    let mut logs = Vec::new();
+    for (index, boot) in boots.into_iter().enumerate() {
+        let count = if index == 0 { 2 } else { 1 };
+        logs.extend(run.effects(boot).filter(|line| is_log(run, line)).take(count));
+    }
+    let by_text = group_by(&logs, &|line| &*line.text);
+    by_text.iter().take(BOOT_LOGS_MAX).map(|same| log(same[0], run.cause(same[0]))).collect()
+}
+
+/// The lines that a process logs right after a mark, if there are several, or if one is news about the operation.
+fn traceback<'a>(
+    run: &'a Index<'a>,
+    trail: &Trail<'a>,
+    mark: &'a Line,
+    cited: &BTreeSet<u64>,
+) -> Option<Candidate<'a>> {
+    let logs: Lines<'a> = run.after(mark).iter().take_while(|line| is_log(run, line)).collect();
+    let last = logs.last()?;
+    // An error that the client takes for a result, such as a missing key, is no news.
+    let is_result =
+        trail.entry.is_ok() && run.cause(mark).is_some_and(|step| run.effects(step).any(Line::is_reply));
+    let is_news = trail.lines.contains(&mark) && !cited.contains(&mark.id) && !is_result;
+    (logs.len() > 1 || is_news).then(|| Candidate::new(Rank::Key, Report::Traceback { mark, last }))
 }
 
 /// The attempts, the messages and the outcome of one operation.

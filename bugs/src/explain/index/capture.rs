@@ -103,7 +103,8 @@ impl<'r> Index<'r> {
             relays: OnceCell::new(),
             habits: OnceCell::new(),
         };
-        let (emitted, exchanges) = (&RefCell::new(Vec::new()), model.capabilities().exchanges);
+        let emitted = &RefCell::new(Vec::new());
+        let exchanges = model.capabilities().exchanges;
         let trace = named_trace(scenario, Time(from), |line| emitted.borrow_mut().push(line));
         let mut both = (trace, Capture { index, subject, exchanges, emitted, seen });
         let loaded = ValidScenario::bare(scenario.clone());
@@ -125,8 +126,12 @@ impl Capture<'_, '_> {
     }
 
     fn push(&mut self, line: TraceLine, (event, name, who, peer, operation): Head) {
-        let (who, peer) = (self.party(who, line.who), self.party(peer, line.peer));
-        let (id, at, what, cause) = (line.id, line.at, line.what, line.cause.unwrap_or(0));
+        let who = self.party(who, line.who);
+        let peer = self.party(peer, line.peer);
+        let id = line.id;
+        let at = line.at;
+        let what = line.what;
+        let cause = line.cause.unwrap_or(0);
         let mut text = None;
         if let Some(origin) = self.index.line_mut(cause) {
             let ends = match event {
@@ -203,8 +208,8 @@ impl Capture<'_, '_> {
     }
 
     fn work_head(&mut self, at: Time, node: Peer, work: &NodeInput<AnyNode>) -> Head {
-        let (waited, id) =
-            (at.since(self.seen.reached.remove(&self.seen.current).unwrap_or(at)), self.seen.lines);
+        let waited = at.since(self.seen.reached.remove(&self.seen.current).unwrap_or(at));
+        let id = self.seen.lines;
         let gathered = self.seen.gathered.entry(node).or_default();
         let defers = self.index.scenario.model.external().is_some();
         gathered.extend(
@@ -243,11 +248,10 @@ impl Capture<'_, '_> {
             Effect::Send { to, message } => {
                 let turn =
                     (!self.index.lines.is_empty()).then(|| self.index_message(step, *to, message)).flatten();
-                let (is_call, is_error) = (
-                    matches!(turn, Some(Turn::Call(_))),
-                    matches!(turn, Some(Turn::Reply { is_error: true, .. })),
-                );
-                let (kind, bytes) = (AnyNode::kind(message), AnyNode::bytes(message));
+                let is_call = matches!(turn, Some(Turn::Call(_)));
+                let is_error = matches!(turn, Some(Turn::Reply { is_error: true, .. }));
+                let kind = AnyNode::kind(message);
+                let bytes = AnyNode::bytes(message);
                 let number = self.seen.sent.entry((node, *to, kind)).or_default();
                 *number += 1;
                 return (Event::Send { number: *number, bytes, is_call, is_error }, kind, node, *to, None);
@@ -287,7 +291,8 @@ impl Capture<'_, '_> {
 
     /// Indexes a message's payload, and the call that it answers.
     fn index_message(&mut self, step: &Step<'_, AnyNode>, to: Peer, message: &AnyMessage) -> Option<Turn> {
-        let (id, index) = (self.seen.lines, &mut self.index);
+        let id = self.seen.lines;
+        let index = &mut self.index;
         let add = |ids: &mut Vec<u64>| ids.extend((ids.last() != Some(&id)).then_some(id));
         let mut note = |item: PayloadItem<'_>| match item {
             PayloadItem::Value(value) => {

@@ -105,7 +105,8 @@ impl States {
             return;
         }
         let snapshot = snapshot(scenario, subject, node);
-        let (fields, line) = (snapshot.as_slice(), handler.id);
+        let fields = snapshot.as_slice();
+        let line = handler.id;
         let is_wanted = |field: &&Field| match field.index {
             _ if is_watched => !field.item.is_empty(),
             Some(index) => subject.entries.contains(&index),
@@ -140,7 +141,8 @@ impl States {
         for (before, after) in pairs {
             // An entry that stops showing as committed has not changed: a node relearns that after a boot.
             if before.content() != after.content() || after.is_committed && !before.is_committed {
-                let (node, is_boot) = (handler.who.clone(), handler.event == Event::Boot);
+                let node = handler.who.clone();
+                let is_boot = handler.event == Event::Boot;
                 self.changes.push(StateChange { line, node, before, after, is_boot });
             }
         }

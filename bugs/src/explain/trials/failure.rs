@@ -98,7 +98,8 @@ impl Failure {
 
     /// Returns the record without the operations on other keys and elements, if those are independent of ours.
     fn alone_in(&self, record: &Record) -> Option<Record> {
-        let (mut record, mut is_written) = (record.clone(), false);
+        let mut record = record.clone();
+        let mut is_written = false;
         for entry in &mut record.history.entries {
             let is_own = match (&entry.operation.call, &self.id.element) {
                 (Call::Insert(value), Some(element)) => value == element,

@@ -41,15 +41,12 @@ struct State<'a> {
 impl<'a> Run<'a> {
     pub(super) fn new(plan: Plan<'a>, watcher: Option<Watcher<'a>>) -> Run<'a> {
         let scenario = &plan.loaded.scenario;
-        let model = scenario.model.get();
-        let groups = mixed_versions::groups(scenario, model);
-        let has_invariants = checks_invariants(scenario) && model.constants().has_invariants;
+        let groups = mixed_versions::groups(scenario, scenario.model.get());
         let state = State {
             plan,
             world: setup(&plan).build(groups),
             sampler: plan.sampler(),
-            invariants: has_invariants
-                .then(|| model.runnable().erased_invariants(&scenario.cluster.machines())),
+            invariants: None,
             stop: stop_at(scenario),
             has_begun: false,
             has_ended: false,
@@ -60,6 +57,12 @@ impl<'a> Run<'a> {
     #[must_use]
     pub fn world(&self) -> &World<AnyNode> {
         &self.state.world
+    }
+
+    /// Abandons the run where it stands.
+    #[must_use]
+    pub fn into_world(self) -> World<AnyNode> {
+        self.state.world
     }
 
     /// Makes the world note the messages that the network drops or duplicates from now on.
@@ -122,11 +125,9 @@ impl<'a> Run<'a> {
 impl State<'_> {
     fn advance(&mut self, until: Time, observer: OptionalObserver<'_>) {
         let is_observed = observer.is_some();
-        if is_observed && !self.has_begun {
-            self.warm_up(until);
-            self.world.enable_causal_links();
+        if !self.has_begun {
+            self.begin(until, is_observed);
         }
-        self.has_begun = true;
         let State { plan, world, sampler, invariants, stop, has_ended, .. } = self;
         let scenario = &plan.loaded.scenario;
         let mut drive = |observer: OptionalObserver<'_>| {
@@ -141,6 +142,20 @@ impl State<'_> {
         } else {
             let invariants = invariants.as_mut().map(|checker| ErasedObserver(&mut **checker));
             drive(Some(&mut (observer.map(ErasedObserver), (stop, invariants))));
+        }
+    }
+
+    /// Prepares the first advance. It calls the model, so its panics count as the run's.
+    fn begin(&mut self, until: Time, is_observed: bool) {
+        self.has_begun = true;
+        if is_observed {
+            self.warm_up(until);
+            self.world.enable_causal_links();
+        }
+        let scenario = &self.plan.loaded.scenario;
+        let model = scenario.model.get();
+        if checks_invariants(scenario) && model.constants().has_invariants {
+            self.invariants = Some(model.runnable().erased_invariants(&scenario.cluster.machines()));
         }
     }
 

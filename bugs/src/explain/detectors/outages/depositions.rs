@@ -44,7 +44,8 @@ fn disruptors<'a>(
     depositions: &[&'a Line],
 ) -> Option<Vec<Candidate<'a>>> {
     let epoch = |line: &Line| line.status().map(|status| status.epoch);
-    let firsts = BTreeMap::from_iter(group_by(changes, &epoch).iter().map(|same| (epoch(same[0]), same[0])));
+    let by_epoch = group_by(changes, &epoch);
+    let firsts: BTreeMap<_, _> = by_epoch.iter().map(|changes| (epoch(changes[0]), changes[0])).collect();
     // The candidacy that began the epoch in which a leader steps down.
     let origin = |end: &Line| {
         let first = firsts.get(&epoch(end)).copied();
@@ -55,13 +56,16 @@ fn disruptors<'a>(
     frequent.retain(|own| own.len() * 5 >= depositions.len());
     let frequent = frequent.concat();
     let nodes = actors_of(&frequent);
-    let examples = depositions
-        .iter()
-        .filter_map(|end| Some((origin(end).filter(|first| nodes.contains(&*first.who))?, *end)));
+    let examples = depositions.iter().filter_map(|end| {
+        let first = origin(end)?;
+        nodes.contains(&*first.who).then_some((first, *end))
+    });
     let (first, end) = examples.min_by_key(|(_, end)| nodes.contains(&*end.who))?;
     let own = lines.iter().filter(|line| nodes.contains(&*line.who));
-    let candidacies =
-        Some(Lines::from_iter(own.clone().filter(|line| line.campaigns()))).filter(|all| !all.is_empty())?;
+    let candidacies: Lines<'a> = own.clone().filter(|line| line.campaigns()).collect();
+    if candidacies.is_empty() {
+        return None;
+    }
     let wins = own.filter(|line| line.leads()).count();
     let silence = silent_leaders(run, nodes, &candidacies);
     let finding =
@@ -94,7 +98,7 @@ fn silent_leaders<'a>(
     }
     let most = largest_group(&sends, &|sent| sent.peer.id)?.len();
     sends.retain(|sent| nodes.contains(&*sent.peer));
-    let usual = Some(most).filter(|most| sends.len() * 10 < *most);
+    let usual = (sends.len() * 10 < most).then_some(most);
     let few_arrive = sends.iter().filter_map(|sent| run.arrival(sent)).count() * 2 < sends.len();
     (usual.is_some() || few_arrive)
         .then(|| Candidate::cause(Leadership::Silence { nodes, from, until, sends, usual }))

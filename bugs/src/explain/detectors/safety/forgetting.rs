@@ -72,7 +72,8 @@ pub fn last_and_first_words<'a>(case: &Case<'a>, down: &'a Line) -> Option<Candi
         let sends = Lines::from_iter(lines.filter(|line| line.is_send() && !case.run.passes_on(line)));
         Lines::from_iter(group_by(&sends, &|sent| sent.name).iter().take(KINDS_MAX).map(|same| same[0]))
     };
-    let (mut last, first) = (firsts(&mut before.into_iter().rev()), firsts(&mut after.iter().copied()));
+    let mut last = firsts(&mut before.into_iter().rev());
+    let first = firsts(&mut after.iter().copied());
     last.reverse();
     (!last.is_empty() && !first.is_empty()).then(|| {
         Candidate::new(Rank::Key, Report::Lives { before: last, down, boot: after[0], after: first })

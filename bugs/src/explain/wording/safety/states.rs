@@ -114,7 +114,8 @@ fn epoch_word(run: &Index<'_>) -> &'static str {
 }
 
 fn unearned_answer(run: &Index<'_>, entry: &StateChange, question: &Line, answer: &Line) -> Sentence {
-    let (voter, candidate) = (&answer.who, &answer.peer);
+    let voter = &answer.who;
+    let candidate = &answer.peer;
     let mut text = format!("{voter} stores {}, which {candidate} lacks", naming(run, &entry.after));
     text += &format!(". Yet at {}, it sends {answer} to {candidate} in answer to {question}", at(answer.at));
     Sentence::new(Kind::State, text, &[answer, question])
