@@ -5,8 +5,8 @@ use scenarios::format::validated::ValidScenario;
 use scenarios::runner::failure::oracle::FailureOracle;
 use scenarios::runner::runtime::DelayLog;
 use scenarios::runner::{Panics, RunRequest};
-use sim_core::nodes::tasks::TaskDelay;
 use sim_core::SimDuration;
+use sim_core::nodes::tasks::TaskDelay;
 
 use super::ddmin::{CHUNKS_MAX, ddmin};
 

@@ -64,7 +64,6 @@ fn summarize(at: Time, fingerprint: Fingerprint, happening: &SimEvent<'_, AnyNod
                 NodeInput::Slower { .. } => "has a slower processor",
                 NodeInput::Stop => "begins to stop",
                 NodeInput::Disconnect(_) => "loses a connection",
-                _ => "gets an input",
             };
             (Some(*node), kind)
         }
