@@ -296,7 +296,7 @@ fn a_long_fault_adds_no_jumps_of_a_clock() {
 /// Tests run beside `Cargo.toml`, and a hunt stores failing runs beside a scenario's file.
 #[test]
 fn a_link_that_is_named_like_a_file_has_no_regression_file() {
-    let text = "(model: Solo(), cluster: (nodes: 1), run: (duration: \"1s\"))";
+    let text = "(model: Solo(durable: true), cluster: (nodes: 1), run: (duration: \"1s\"))";
     let link = scenarios::teaching::Link::parse(&format!(
         "https://example.org/#scenario=Cargo.toml&text={}",
         text.replace(' ', "")
