@@ -12,12 +12,12 @@ use std::sync::atomic::AtomicBool;
 use scenarios::format::schema::Scenario;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::caveats::FaultNames;
-use scenarios::runner::driver::{drive_until_panic, named_trace};
-use scenarios::runner::failure_predicate::FailureOracle;
+use scenarios::runner::driver::named_trace;
+use scenarios::runner::failure::oracle::FailureOracle;
 use scenarios::runner::parallel::par_filter;
 use scenarios::runner::replay::lines;
 use scenarios::runner::verdicts::CheckResult;
-use scenarios::runner::{Outcome, attempt};
+use scenarios::runner::{Outcome, Panics, RunRequest, attempt};
 use sim_core::engine::nodes::any_node::AnyNode;
 use sim_core::engine::observer::SimEvent;
 use sim_core::faults::intervention::{Change, Entity};
@@ -25,6 +25,7 @@ use sim_core::observers::trace::TraceLine;
 use sim_core::{Fingerprint, Observer, SimDuration, Time, Violation};
 
 use crate::explain::{Budget, Explanation, Failure, TrialResult, remove_line, story};
+use crate::reseed::{LaterReseeds, reseed};
 
 /// Number of reseeded continuations to run from one instant.
 pub const FUTURES: u64 = 24;
@@ -148,15 +149,16 @@ impl<'a> FailingRun<'a> {
         stop: &'a AtomicBool,
     ) -> Result<FailingRun<'a>, String> {
         let (judge, outcome) = FailureOracle::of(loaded, seed, check, stop)?;
-        let failed = judge.target.find(&outcome).ok_or("no check fails")?.clone();
+        let failed = judge.find(&outcome).ok_or("no check fails")?.clone();
         Ok(FailingRun { outcome, failed, judge })
     }
 
     /// Makes the part of a diagnosis that takes hundreds of runs.
     #[must_use]
     pub fn diagnose(&self, loaded: &ValidScenario, story: Explanation) -> (Diagnosis, Vec<FaultLine>) {
-        let (FailingRun { outcome, failed, judge }, scenario, seed) =
-            (self, &loaded.scenario, self.judge.seed);
+        let FailingRun { outcome, failed, judge } = self;
+        let scenario = &loaded.scenario;
+        let seed = judge.seed;
         let failure = Failure::of(scenario, &outcome.record, failed);
         // Only a run to its end can pass, and that may be far longer than one that a violation has stopped.
         let fate = |scenario: &Scenario| {
@@ -164,10 +166,9 @@ impl<'a> FailingRun<'a> {
             outcome.map_or(TrialResult::Unknown, |outcome| failure.fate_in(scenario, &outcome))
         };
         let future = |entity: &Entity, from: Time, other: u64| {
-            with_change(
-                scenario,
-                Change::Reseed { entity: entity.clone(), from: SimDuration(from.0), seed: other },
-            )
+            let mut future = scenario.clone();
+            reseed(&mut future, entity.clone(), SimDuration(from.0), other, LaterReseeds::Keep);
+            future
         };
         let share = |entity: &Entity, from: Time, count: u64| {
             let failed =
@@ -183,7 +184,8 @@ impl<'a> FailingRun<'a> {
             // Bisect for the instant at which the probability of failure is halfway between `chance`, the rate over all
             // seeds, and 1.
             let midway = f64::midpoint(chance, 1.0);
-            let (mut open, mut closed) = ((Time::ZERO, chance), (proven, 1.0));
+            let mut open = (Time::ZERO, chance);
+            let mut closed = (proven, 1.0);
             for _ in 0..BISECTION_STEPS {
                 let at = Time(u64::midpoint(open.0.0, closed.0.0));
                 if closed.0.since(open.0) <= SimDuration(1_000) {
@@ -206,9 +208,8 @@ impl<'a> FailingRun<'a> {
             let other = next_seeds(seed, FUTURES_PER_ENTITY)
                 .into_iter()
                 .find(|other| fate(&future(entity, decided.open, *other)) == TrialResult::Gone)?;
-            let change =
-                Change::Reseed { entity: entity.clone(), from: SimDuration(decided.open.0), seed: other };
-            let changed = ValidScenario::bare(with_change(scenario, change.clone()));
+            let changed = ValidScenario::bare(future(entity, decided.open, other));
+            let change = changed.scenario.changes.last()?.clone();
             Some(NearestPass { parting: first_divergence(loaded, &changed, &change, seed, proven), change })
         });
         let lines = fault_lines(judge, scenario, &story.lines, &fate);
@@ -216,7 +217,8 @@ impl<'a> FailingRun<'a> {
             .iter()
             .map(|line| (line.label.clone(), line.role.clone().unwrap_or(FaultRole::None)))
             .collect();
-        let (check, detail) = (failed.name.clone(), failed.detail.clone());
+        let check = failed.name.clone();
+        let detail = failed.detail.clone();
         (Diagnosis { check, detail, story, chance, decided, faults, passing }, lines)
     }
 }
@@ -264,25 +266,19 @@ fn first_missing(story: &[TraceLine], other: &Scenario, seed: u64) -> Option<Tra
     // different time.
     let relevant = story.iter().filter(|line| matches!(line.what, "message" | "status" | "mark" | "drop"));
     let mut missing: Vec<&TraceLine> = relevant.collect();
-    let model = other.model.get();
     let mut trace = named_trace(other, Time::ZERO, |line: TraceLine| {
         if let Some(index) = missing.iter().position(|sought| event(sought) == event(&line)) {
             missing.remove(index);
         }
     });
-    drive_until_panic(other, model, seed, Time::NEVER, Some(&mut trace));
+    let other = ValidScenario::bare(other.clone());
+    RunRequest::new(&other, seed).panics(Panics::Record).observer(&mut trace).record();
     missing.first().copied().cloned()
 }
 
 /// Returns the `count` seeds that follow `seed`.
 fn next_seeds(seed: u64, count: u64) -> Vec<u64> {
     (1..=count).map(|further| seed.wrapping_add(further)).collect()
-}
-
-fn with_change(scenario: &Scenario, change: Change) -> Scenario {
-    let mut scenario = scenario.clone();
-    scenario.interventions.push(change);
-    scenario
 }
 
 /// Returns the entities that were active between `from` and `until`.
@@ -336,10 +332,11 @@ fn first_divergence(
 
 /// Returns a run's trace lines up to `until`, except those that inject a fault or scheduled change named `kind`.
 fn lines_without(kind: &str, loaded: &ValidScenario, seed: u64, until: Time) -> Vec<TraceLine> {
-    let (scenario, model) = (&loaded.scenario, loaded.scenario.model.get());
-    let (mut lines, mut injected) = (Vec::new(), InjectedKinds(Vec::new()));
-    let trace = named_trace(scenario, Time::ZERO, |line: TraceLine| lines.push(line));
-    drive_until_panic(scenario, model, seed, until, Some(&mut (trace, &mut injected)));
+    let mut lines = Vec::new();
+    let mut injected = InjectedKinds(Vec::new());
+    let trace = named_trace(&loaded.scenario, Time::ZERO, |line: TraceLine| lines.push(line));
+    let request = RunRequest::new(loaded, seed).until(until).panics(Panics::Record);
+    request.observer(&mut (trace, &mut injected)).record();
     // Each injection has one `fault` line.
     let mut kinds = injected.0.iter();
     lines.retain(|line| line.what != "fault" || kinds.next().is_none_or(|own| own != kind));

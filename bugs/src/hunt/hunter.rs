@@ -7,9 +7,10 @@ use models::interface::external;
 use scenarios::format::limits;
 use scenarios::format::schema::{CheckSpec, Scenario, Stop};
 use scenarios::format::validated::ValidScenario;
+use scenarios::runner::failure::FailureId;
 use scenarios::runner::knobs::Knobs;
 use scenarios::runner::verdicts::program::ignorable;
-use scenarios::runner::{Outcome, attempt_outlined, panics};
+use scenarios::runner::{Outcome, RunRequest, panics};
 use sim_core::env::fingerprint::content_hash;
 use sim_core::{Peer, SimDuration};
 
@@ -47,11 +48,8 @@ impl Finished {
     pub(super) fn has_new_failure(&self, found: &Hunt) -> bool {
         let first = self.result.as_ref().ok().map(|(outcome, _)| outcome);
         let outcome = self.longer.as_ref().map(|(_, outcome)| outcome).or(first);
-        let mut checks = outcome.into_iter().flat_map(|outcome| &outcome.checks);
-        checks.any(|check| {
-            let Verdict::Fail(witness) = &check.verdict else { return false };
-            found.bugs.iter().all(|bug| bug.check != check.name || bug.anomaly != witness.anomaly)
-        })
+        let checks = outcome.into_iter().flat_map(|outcome| &outcome.checks);
+        checks.filter_map(FailureId::of).any(|failure| found.position(&failure).is_none())
     }
 }
 
@@ -87,7 +85,8 @@ impl<'a> Hunter<'a> {
         }
         let mut watcher = Watcher::new(&base, SimDuration::ZERO, &[]);
         watcher.survey = Some(Survey::new(&base, seed));
-        let first = attempt_outlined(&ValidScenario::bare(base.clone()), seed, &mut watcher);
+        let first =
+            RunRequest::new(&ValidScenario::bare(base.clone()), seed).outliner(&mut watcher).attempt();
         base.run.limits.events = base.run.limits.events.or_else(|| event_limit(&base, &first));
         let mut aims = Aims::default();
         aims.observe(&watcher);

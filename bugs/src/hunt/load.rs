@@ -5,7 +5,7 @@
 
 use scenarios::format::schema::{CheckSpec, Scenario};
 use scenarios::format::validated::ValidScenario;
-use scenarios::runner::attempt_outlined;
+use scenarios::runner::RunRequest;
 use sim_core::clients::ClientConfig;
 use sim_core::faults::{PlannedFault, Trigger};
 use sim_core::records::Record;
@@ -60,7 +60,7 @@ impl LoadCutter {
         let idle = if has_own_load {
             first.events
         } else {
-            attempt_outlined(&ValidScenario::bare(idle), seed, &mut watcher).record.events
+            RunRequest::new(&ValidScenario::bare(idle), seed).outliner(&mut watcher).attempt().record.events
         };
         let firsts = watcher
             .events

@@ -37,6 +37,7 @@ use scenarios::campaigns::property_tally::PropertyTally;
 use scenarios::format::capsule::Capsule;
 use scenarios::format::schema::{CheckSpec, Expect, Scenario};
 use scenarios::format::validated::ValidScenario;
+use scenarios::runner::failure::FailureId;
 use scenarios::runner::panics;
 use scenarios::runner::parallel::par_map;
 use serde::{Deserialize, Serialize};
@@ -71,6 +72,13 @@ pub struct Bug {
     /// The strategy of the first run with this failure.
     #[serde(skip)]
     pub strategy: Option<Strategy>,
+}
+
+impl Bug {
+    #[must_use]
+    pub fn id(&self) -> FailureId {
+        FailureId::new(&self.check, &self.anomaly)
+    }
 }
 
 /// The results of a hunt: failures, run counts and coverage.

@@ -2,7 +2,7 @@
 
 use scenarios::format::schema::Scenario;
 use scenarios::runner::knobs::Knobs;
-use sim_core::faults::intervention::{Change, Entity};
+use sim_core::faults::intervention::Entity;
 use sim_core::faults::{PlannedFault, Trigger};
 use sim_core::{Rng, SimDuration, Target};
 
@@ -22,6 +22,7 @@ use super::trial::Trial;
 use super::tried::Tried;
 use super::variation::{add_readers, roam, turn_knobs, vary_clients, vary_environment, vary_task_delays};
 use super::{ROUND, Strategy};
+use crate::reseed::{LaterReseeds, reseed};
 
 /// A run that is yet to be generated.
 pub(super) struct Task {
@@ -269,11 +270,7 @@ impl Planner {
             trial.add_fault(chaos.fault(rng));
         }
         if !follows_up {
-            trial.scenario.interventions.push(Change::Reseed {
-                entity: Entity::All,
-                from,
-                seed: rng.bits() >> 32,
-            });
+            reseed(&mut trial.scenario, Entity::All, from, rng.bits() >> 32, LaterReseeds::Keep);
         }
         trial
     }

@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use checks::verdict::Verdict;
 use indexmap::IndexMap;
 use serde::Serialize;
 
 use crate::format::schema::Scenario;
 use crate::format::validated::ValidScenario;
-use crate::runner::interrupt;
+use crate::runner::RunRequest;
+use crate::runner::failure::FailureId;
+use crate::runner::interrupt::SHARED_PULSE;
 use crate::runner::parallel::{par_map, with_jobs};
 use crate::runner::replay::command;
 use crate::runner::verdicts::program::ignorable;
@@ -23,7 +24,7 @@ pub struct HiddenFailure {
     pub seed: u64,
     pub check: String,
     #[serde(skip)]
-    pub anomaly: String,
+    pub id: FailureId,
     pub detail: String,
     /// The command that shows it.
     pub replay: String,
@@ -56,8 +57,10 @@ pub(super) fn behind<'a>(
         let Ok(patient) = loaded.with(std::slice::from_ref(&line)) else { break };
         let overrides = [&loaded.overrides[..], &[line]].concat();
         let repeat = |(seed, _): &(u64, _)| {
-            let outcome =
-                (!stop.load(Ordering::Relaxed)).then(|| interrupt::attempt(&patient, *seed, None))?;
+            if stop.load(Ordering::Relaxed) {
+                return None;
+            }
+            let outcome = RunRequest::new(&patient, *seed).pulse(&SHARED_PULSE).attempt();
             Some((*seed, outcome.checks, names(&outcome.record.marks)))
         };
         let results = with_jobs(jobs, || par_map(&runs, repeat));
@@ -65,15 +68,9 @@ pub(super) fn behind<'a>(
         for (seed, checks, failed) in results.into_iter().flatten() {
             runs.push((seed, failed));
             for check in checks {
-                let Verdict::Fail(witness) = check.verdict else { continue };
+                let Some(id) = FailureId::of(&check) else { continue };
                 let replay = command("replay", &loaded.name, &overrides, seed);
-                hidden.push(HiddenFailure {
-                    seed,
-                    check: check.name,
-                    anomaly: witness.anomaly,
-                    detail: check.detail,
-                    replay,
-                });
+                hidden.push(HiddenFailure { seed, check: check.name, id, detail: check.detail, replay });
             }
         }
     }

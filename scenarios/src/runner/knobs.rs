@@ -14,6 +14,8 @@ use crate::format::schema::{ModelSpec, Scenario, registry};
 use crate::format::validated::erased;
 use crate::runner::failure_predicate::validation_error;
 use crate::syntax::{Diagnostic, Document, path_steps, without_aliases};
+use crate::runner::failure::oracle::validation_error;
+use crate::syntax::{Diagnostic, Document, path_steps, standard_path, standard_text};
 
 /// The prefix of the paths of a model's settings.
 const MODEL: &str = "model.";

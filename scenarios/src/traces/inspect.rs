@@ -12,8 +12,8 @@ use sim_core::types::number::trimmed;
 use sim_core::{Peer, Time};
 
 use crate::format::validated::ValidScenario;
-use crate::runner::convergence_sampler::ReplicaSampler;
-use crate::runner::driver::{drive_to, names};
+use crate::runner::driver::names;
+use crate::runner::{Panics, RunRequest};
 
 /// The state of all nodes at one instant of a run.
 #[derive(Clone, Debug)]
@@ -55,7 +55,9 @@ pub struct InspectedNode {
 pub fn inspect(loaded: &ValidScenario, seed: u64, at: Time) -> Inspection {
     let scenario = &loaded.scenario;
     let model = scenario.model.get();
-    let world = drive_to(scenario, model, seed, at, (None, &mut ReplicaSampler::default()));
+    let mut run = RunRequest::new(loaded, seed).panics(Panics::Propagate).without_samples().start();
+    run.advance(at);
+    let world = run.into_world();
     let names = names(scenario, model);
     let (states, now, events) = (world.states(), world.now(), world.events());
     let nodes = (0..states.len() as u32).map(Peer::node).map(|node| {

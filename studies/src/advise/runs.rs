@@ -16,7 +16,7 @@ use scenarios::format::limits::{self, ProgressHandle};
 use scenarios::format::schema::{CheckSpec, Scenario};
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::caveats::Caveat;
-use scenarios::runner::{Outcome, RunOptions, driver, run_with_pulse, with_scenario_id};
+use scenarios::runner::{Outcome, RunOptions, RunRequest};
 use sim_core::clients::script::Scripted;
 use sim_core::clients::workload::OperationKind;
 use sim_core::faults::FaultKind;
@@ -159,7 +159,7 @@ fn hours(span: SimDuration) -> f64 {
 
 /// Runs a load test and computes its metrics, excluding the warm-up.
 fn run_load_test(loaded: &ValidScenario, seed: u64, pulse: &Arc<ProgressHandle>, test: LoadTest) -> Outcome {
-    let mut record = with_scenario_id(loaded, driver::run_to_end(&loaded.scenario, seed, Some(pulse)));
+    let mut record = RunRequest::new(loaded, seed).pulse(pulse).record();
     let from = Time::ZERO + START + test.warm_up;
     let entries = &mut record.history.entries;
     let completed = entries
@@ -184,7 +184,7 @@ fn run_load_test(loaded: &ValidScenario, seed: u64, pulse: &Arc<ProgressHandle>,
 
 /// Runs a failure test. Its lost writes are those of its worst failure.
 fn run_failure_test(loaded: &ValidScenario, seed: u64, pulse: &Arc<ProgressHandle>) -> Outcome {
-    let mut outcome = run_with_pulse(loaded, seed, &RunOptions::default(), pulse);
+    let mut outcome = RunRequest::new(loaded, seed).pulse(pulse).outcome();
     if let Some((count, invoked)) = outcome.metrics.get_mut(LOST).zip(anomalies::invocations(&outcome.record))
     {
         let failures = failure_times(&outcome.record);
@@ -209,10 +209,11 @@ fn run_with_final_reads(
     pulse: &Arc<ProgressHandle>,
     spacing: SimDuration,
 ) -> Outcome {
-    let keys = audit::written_keys(&driver::run_to_end(&loaded.scenario, seed, Some(pulse)).history.entries);
+    let keys = audit::written_keys(&RunRequest::new(loaded, seed).pulse(pulse).record().history.entries);
     let scenario = with_final_reads(&loaded.scenario, &keys, spacing);
-    let record = with_scenario_id(loaded, driver::run_to_end(&scenario, seed, Some(pulse)));
-    if limits::reached(&scenario, &record).is_some() {
+    let with_reads = ValidScenario { scenario, ..loaded.clone() };
+    let record = RunRequest::new(&with_reads, seed).pulse(pulse).record();
+    if limits::reached(&with_reads.scenario, &record).is_some() {
         return Outcome::of(loaded, record, &RunOptions { unchecked: true });
     }
     let (all, end): (&[Entry], _) = (&record.history.entries, Time::ZERO + loaded.scenario.run.duration);
@@ -223,7 +224,7 @@ fn run_with_final_reads(
         (audited::OPERATIONS, all.len() as f64),
         (audited::CONSISTENCY, f64::from(audit::consistency(all) as u8)),
         (audited::OUTAGE, audit::longest_wait(entries, record.clients.len() as u32, end).as_ms_f64()),
-        (audited::MISSING_FAULTS, scenario.faults.len().saturating_sub(injected.len()) as f64),
+        (audited::MISSING_FAULTS, with_reads.scenario.faults.len().saturating_sub(injected.len()) as f64),
         (audited::LOST, loss.writes as f64),
         (audited::STRETCH, loss.age.as_ms_f64()),
         (audited::UNREAD_KEYS, loss.unread_keys as f64),

@@ -4,7 +4,7 @@
 //! changes that may make up for it: nearby times, another seed, or new draws from the time of the reduction on.
 
 use scenarios::format::schema::Scenario;
-use scenarios::runner::failure_predicate::FailureOracle;
+use scenarios::runner::failure::oracle::FailureOracle;
 use sim_core::clients::script::Scripted;
 use sim_core::faults::intervention::Change;
 use sim_core::faults::{Fault, PlannedFault, Trigger};
@@ -84,10 +84,13 @@ impl TimelineEditor {
             if rng.chance(0.2) {
                 timeline.settings = with_steady_timing(&timeline.settings);
             }
-        } else if let Some(from) = reduced.filter(|_| rng.chance(0.15)) {
-            timeline.reseed(from, new_seed(rng));
         }
-        let mut scenario = timeline.into_scenario();
+        let mut scenario = match reduced {
+            Some(from) if !is_reseeded && rng.chance(0.15) => {
+                timeline.into_reseeded_scenario(from, new_seed(rng))
+            }
+            _ => timeline.into_scenario(),
+        };
         if rng.chance(0.2) {
             scenario.clients.iter_mut().for_each(only_active);
         }

@@ -7,7 +7,7 @@ use sim_core::records::terminology::Roles;
 
 use crate::explain::case::Case;
 use crate::explain::findings::State;
-use crate::explain::index::{Index, Line, Parties, StateChange, is_nothing, whos};
+use crate::explain::index::{Index, Line, Parties, StateChange, actors_of, is_nothing};
 use crate::explain::wording::Sentence;
 use crate::explain::wording::phrases::{
     at, names, on, on_labelled, reading, role, shown, so_far, they, titled,
@@ -114,7 +114,8 @@ fn epoch_word(run: &Index<'_>) -> &'static str {
 }
 
 fn unearned_answer(run: &Index<'_>, entry: &StateChange, question: &Line, answer: &Line) -> Sentence {
-    let (voter, candidate) = (&answer.who, &answer.peer);
+    let voter = &answer.who;
+    let candidate = &answer.peer;
     let mut text = format!("{voter} stores {}, which {candidate} lacks", naming(run, &entry.after));
     text += &format!(". Yet at {}, it sends {answer} to {candidate} in answer to {question}", at(answer.at));
     Sentence::new(Kind::State, text, &[answer, question])
@@ -150,7 +151,7 @@ fn changes(run: &Index<'_>, group: &[&StateChange], has_trigger: bool) -> Senten
     // Nodes that follow much later get a time of their own.
     let (together, later) =
         lines.split_at(lines.partition_point(|line| line.at.since(lines[0].at) < TOGETHER));
-    let nodes = whos(together);
+    let nodes = actors_of(together);
     let StateChange { before, after, .. } = change;
     let is_entry = change.field().term.is_some();
     let is_deleted = is_nothing(after.content());
