@@ -31,7 +31,7 @@ use scenarios::campaigns::seeds::Seeds;
 use scenarios::campaigns::test_seed::{SEED_VARIABLE, only_seed};
 use scenarios::explore::{Exploration, Explored, SeedRun, explore_with_caveats};
 use scenarios::format::capsule::Capsule;
-use scenarios::format::schema::{CheckSpec, Expect, registry};
+use scenarios::format::schema::{Expect, registry};
 use scenarios::format::validated::ValidScenario;
 use scenarios::format::{input, limits};
 use scenarios::runner::determinism::{self, Nondeterminism};
@@ -180,7 +180,7 @@ fn doubts(loaded: &ValidScenario, explored: &Explored) -> Vec<(&'static str, Str
 
 pub(crate) fn caveats(loaded: &ValidScenario, explored: &Explored) -> Vec<String> {
     let mut caveats = explored.caveats.sentences();
-    caveats.extend(undecided(&explored.found));
+    caveats.extend(undecided(loaded, &explored.found));
     if let Some(seed) = loaded.seed.filter(|seed| explored.found.runs.iter().all(|run| run.seed != *seed)) {
         caveats.push(format!("the saved run has seed {seed}, which is not among these"));
     }
@@ -189,11 +189,11 @@ pub(crate) fn caveats(loaded: &ValidScenario, explored: &Explored) -> Vec<String
 
 /// Returns a sentence for each check without a verdict in a run that is nevertheless as expected. A `Sometimes` check
 /// needs only one run with a verdict.
-fn undecided(found: &Exploration) -> Vec<String> {
+fn undecided(loaded: &ValidScenario, found: &Exploration) -> Vec<String> {
     let mut checks: BTreeMap<&str, (u64, &str)> = BTreeMap::new();
     let accepted = found.runs.iter().filter_map(|run| run.result.as_ref().ok()).filter(|run| run.as_expected);
     for check in accepted.filter(|run| run.verdict == "unknown").flat_map(|run| &run.failed) {
-        if CheckSpec::sometimes_mark(&check.name).is_none() {
+        if !loaded.scenario.is_sometimes_check(&check.name) {
             checks.entry(&check.name).or_insert((0, &check.detail)).0 += 1;
         }
     }

@@ -281,8 +281,7 @@ fn results(loaded: &ValidScenario, wording: &Wording) -> Results {
 
     let (recording, annotations) =
         WholeRecording::default().window(loaded, &outcome, None).expect("a small run");
-    let played =
-        PlayerData { recording: &recording, notes: &[], fault_lines: &[], duration: SimDuration::secs(3) };
+    let played = PlayerData { recording: &recording, fault_lines: &[], duration: SimDuration::secs(3) };
     let document: Json =
         serde_json::from_str(&Player::new(played, &annotations).document(&shown)).expect("JSON");
     let steps = document["steps"].as_array().expect("steps").iter();

@@ -185,9 +185,10 @@ fn rerun_log<T: Summarize>(
             for (key, run) in campaign.run_all::<T>(&[(0, &loaded)], &Seeds::all(seeds)) {
                 found.runs += 1;
                 let then = lines.get::<Value>(hash, key.seed).unwrap_or_default();
-                // Compare both results in their JSON log form.
+                // Compare both results as this build logs them, so that a check's former name is no difference.
+                let logged = lines.get::<T>(hash, key.seed).and_then(|run| serde_json::to_value(run).ok());
                 let now = serde_json::to_value(&run).unwrap_or_default();
-                if let Some(what) = difference("", &then, &now) {
+                if let Some(what) = difference("", logged.as_ref().unwrap_or(&then), &now) {
                     let build =
                         then["version"].as_str().filter(|theirs| *theirs != build()).map(str::to_string);
                     let is_same_run =

@@ -54,17 +54,9 @@ pub fn unknown(reason: impl Into<String>) -> DetailedVerdict {
     (Verdict::Unknown(reason.clone()), reason)
 }
 
-/// Prefix of the reason of a verdict that is unknown because the run or history has no evidence either way.
-const NOTHING_TO_CHECK: &str = "nothing to check: ";
-
 /// Returns the reason for a verdict that is unknown because evidence is missing.
 pub(crate) fn nothing_to_check(missing: &str) -> String {
-    format!("{NOTHING_TO_CHECK}{missing}")
-}
-
-/// Returns whether [`nothing_to_check`] made this reason.
-pub(crate) fn is_nothing_to_check(reason: &str) -> bool {
-    reason.starts_with(NOTHING_TO_CHECK)
+    format!("nothing to check: {missing}")
 }
 
 /// Adds a one-line explanation to a verdict. `passed` is the line for a pass.

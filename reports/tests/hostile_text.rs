@@ -57,12 +57,8 @@ fn run_pages_with_and_without_the_player() {
     let (metrics, texts) = ([(hostile(), 1.0)], [hostile()]);
     let run =
         Run { findings: &findings, metrics: &metrics, replay: HOSTILE, about: HOSTILE, ..Run::of(&record) };
-    let played = PlayerData {
-        recording: &Recording::default(),
-        notes: &texts,
-        fault_lines: &[],
-        duration: SimDuration::secs(1),
-    };
+    let played =
+        PlayerData { recording: &Recording::default(), fault_lines: &[], duration: SimDuration::secs(1) };
     let source = Source { text: HOSTILE, overrides: &texts, build: HOSTILE };
     check("run", |folder| reports::pages::write_reports::write_run(&run, folder));
     let released = record.clone().into();

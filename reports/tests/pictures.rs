@@ -188,7 +188,7 @@ fn what_stopped_a_run_is_said_once() {
     let findings = [finding("invariants", property), finding("linearizable", "stale read".into())];
     let svg = timeline(&Run { findings: &findings, ..Run::of(&record) });
     assert!(svg.contains("violated at n0: leader completeness"), "{svg}");
-    assert!(svg.contains("not linearizable: stale read") && !svg.contains("not invariants"), "{svg}");
+    assert!(svg.contains("linearizable fails: stale read") && !svg.contains("invariants fails"), "{svg}");
 }
 
 #[test]

@@ -43,14 +43,10 @@ fn the_page_is_one_file_and_the_same_each_time() {
     let folder = std::env::temp_dir().join(format!("squall-played-{}", std::process::id()));
     let mut record = stale_read();
     record.scenario = "</script><script>alert(1)</script>".into();
-    let (recording, notes) = (Recording::default(), vec!["<b>notes</b>".to_string()]);
+    let recording = Recording::default();
     let write = || {
-        let played = PlayerData {
-            recording: &recording,
-            notes: &notes,
-            fault_lines: &[],
-            duration: sim_core::SimDuration::secs(1),
-        };
+        let played =
+            PlayerData { recording: &recording, fault_lines: &[], duration: sim_core::SimDuration::secs(1) };
         let paths =
             write_played(&reports::data::Run::of(&record.clone().into()), &played, &folder).expect("written");
         std::fs::read_to_string(&paths[0]).expect("the page")
@@ -63,7 +59,7 @@ fn the_page_is_one_file_and_the_same_each_time() {
     let namespaces = ["2000/svg", "1998/Math/MathML", "1999/xhtml"];
     let page =
         namespaces.iter().fold(page, |page, name| page.replace(&format!("http://www.w3.org/{name}"), ""));
-    for outside in ["http://", "https://", "@import", "url(h", "src=\"", "<script>alert", "<b>notes"] {
+    for outside in ["http://", "https://", "@import", "url(h", "src=\"", "<script>alert"] {
         assert!(!page.contains(outside), "{outside}");
     }
 }

@@ -35,7 +35,7 @@ const TEACHING: &str = r#"
         moves: [Crash, Cut, Read],
         max_moves: 2,
         settings: [(label: "W", path: "model.Quorum.w", choices: ["One", "All"], labels: ["1", "3"])],
-        solved: [Fails("fresh"), Passes("available")],
+        solved: [Fails("no stale reads"), Passes("available")],
         subgoals: ["A read is stale", "Every request succeeds"],
         prediction: (question: "Which?", choices: ["old", "new"], answer: "old", explanation: "It is lost."),
         variants: (
@@ -118,7 +118,10 @@ fn captions_and_a_puzzle_change_neither_the_hash_nor_the_run() {
 fn a_solution_has_every_verdict_and_keeps_the_rules() {
     let unsolved = attempt(&[]);
     assert!(!unsolved.solved && unsolved.reasons.len() == 1, "{unsolved:?}");
-    assert!(unsolved.reasons[0].starts_with("The check \"fresh\" must fail, but it passes"), "{unsolved:?}");
+    assert!(
+        unsolved.reasons[0].starts_with("The check \"no stale reads\" must fail, but it passes"),
+        "{unsolved:?}"
+    );
     let subgoals: Vec<_> = unsolved.subgoals.iter().map(|own| (own.text.as_str(), own.met)).collect();
     assert_eq!(subgoals, [("A read is stale", false), ("Every request succeeds", true)]);
     for (more, moves) in [
@@ -328,7 +331,7 @@ fn the_player_gets_the_changes_in_words_and_the_original_puzzle() {
     assert_eq!((&setting["value"], &setting["written"]), (&json!("All"), &json!("One")));
     let own_client = played(json!({ "requests": ["3s n1 read"], "faults": [cut.replace("n2", "c2")] }));
     assert_eq!(own_client["added"][1]["text"], "Cut the link between n0 and c2");
-    let easier = text().replace("Fails(\"fresh\")", "Passes(\"fresh\")");
+    let easier = text().replace("Fails(\"no stale reads\")", "Passes(\"no stale reads\")");
     assert_eq!(played(json!({ "text": easier }))["puzzle"]["solved"], true);
     assert_eq!(played(json!({ "text": easier, "original": text() }))["puzzle"]["solved"], false);
 }
@@ -339,10 +342,10 @@ fn an_error_in_captions_or_a_puzzle_has_a_position_and_a_remedy() {
         ("captions:", "captoins:", "did you mean `captions`?"),
         ("(at: \"2s\", text", "(at: \"5s\", text", "the run ends at 4s, before this caption"),
         ("\"c1 reads.\"", "\" \"", "a caption needs a text"),
-        ("Fails(\"fresh\")", "Fails(\"frsh\")", "did you mean \"fresh\"?"),
-        ("Fails(\"fresh\")", "Fails(\"invariants\")", "move it to `checks`"),
-        ("Fails(\"fresh\")", "Fails(\"available\")", "is named twice"),
-        ("[Fails(\"fresh\"), Passes(\"available\")]", "[]", "at least one verdict"),
+        ("Fails(\"no stale reads\")", "Fails(\"no stale rads\")", "did you mean \"no stale reads\"?"),
+        ("Fails(\"no stale reads\")", "Fails(\"invariants\")", "move it to `checks`"),
+        ("Fails(\"no stale reads\")", "Fails(\"available\")", "is named twice"),
+        ("[Fails(\"no stale reads\"), Passes(\"available\")]", "[]", "at least one verdict"),
         ("\"A read is stale\", ", "", "expected 2 subgoals"),
         ("Cut, Read", "Cutt, Read", "did you mean `Cut`?"),
         ("max_moves: 2", "max_moves: 0", "at least 1"),

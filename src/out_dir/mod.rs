@@ -27,6 +27,7 @@ use checks::verdict::Verdict;
 use reports::data::{Finding, Run};
 use reports::pages::player::{EngineLocation, Player, PlayerData, Source};
 use scenarios::format::capsule::{CAPSULE, Capsule};
+use scenarios::format::check_name;
 use scenarios::format::limits::CHECK;
 use scenarios::format::schema::registry;
 use scenarios::format::validated::ValidScenario;
@@ -100,6 +101,7 @@ struct StoredRun {
 
 #[derive(Serialize, Deserialize)]
 struct StoredCheck {
+    #[serde(deserialize_with = "check_name::read")]
     name: String,
     verdict: Verdict,
     detail: String,
@@ -346,7 +348,6 @@ fn write_report(
         Some((Recorded { recording, annotations, explanation }, loaded)) => {
             let played = PlayerData {
                 recording,
-                notes: &loaded.opening().paragraphs("run", &loaded.name),
                 fault_lines: &loaded.scenario.fault_ids(),
                 duration: loaded.scenario.run.duration,
             };

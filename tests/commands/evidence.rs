@@ -38,9 +38,9 @@ fn total_loss_is_a_loss_and_empty_replicas_do_not_agree() {
     let lost = outcome(&parse(LOSS, &[]));
     let expected = [
         ("durable", "fail"),
-        ("agrees", "unknown"),
+        ("replicas converge", "unknown"),
         ("metric lost_writes", "fail"),
-        ("fresh", "unknown"),
+        ("no stale reads", "unknown"),
         ("monotonic reads", "unknown"),
         ("linearizable", "unknown"),
     ];
@@ -50,7 +50,10 @@ fn total_loss_is_a_loss_and_empty_replicas_do_not_agree() {
     let unseen = lost.checks.iter().filter(|check| check.verdict.word() == "unknown");
     assert!(unseen.clone().all(|check| check.detail.starts_with("nothing to check: ")), "{:?}", lost.checks);
     let kept = outcome(&parse(LOSS, &["faults=[]"]));
-    assert_eq!(words(&kept)[..3], [("durable", "pass"), ("agrees", "pass"), ("metric lost_writes", "pass")]);
+    assert_eq!(
+        words(&kept)[..3],
+        [("durable", "pass"), ("replicas converge", "pass"), ("metric lost_writes", "pass")]
+    );
 }
 
 #[test]

@@ -60,7 +60,8 @@ fn a_lecturers_own_puzzle_is_graded_against_the_file() {
     assert!(code == 1 && reasons.contains("--puzzle FILE"), "{reasons}");
 
     let text = std::fs::read_to_string(&mine).expect("the copy");
-    std::fs::write(&easier, text.replace("Fails(\"fresh\")", "Passes(\"fresh\")")).expect("a file");
+    std::fs::write(&easier, text.replace("Fails(\"no stale reads\")", "Passes(\"no stale reads\")"))
+        .expect("a file");
     let (code, reasons) = grade(&[&easier, "--solution"]);
     assert!(code == 1 && reasons.contains("without any move"), "{reasons}");
     let link = json(&squall(&["run", &easier, "--solution", "--json"]))["puzzle"]["link"].take();

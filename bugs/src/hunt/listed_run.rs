@@ -24,7 +24,11 @@ pub struct ListedRun {
     pub events: u64,
     pub ended: Time,
     /// The name of each failed check, with its anomaly.
-    #[serde(default, skip_serializing_if = "<[_]>::is_empty")]
+    #[serde(
+        default,
+        skip_serializing_if = "<[_]>::is_empty",
+        deserialize_with = "super::shard::read_failures"
+    )]
     pub failures: Box<[(String, String)]>,
     /// True if every check passed.
     pub(super) has_passed: bool,

@@ -35,6 +35,7 @@ use scenarios::campaigns::caveat_tally::CaveatTally;
 use scenarios::campaigns::coverage::Coverage;
 use scenarios::campaigns::property_tally::PropertyTally;
 use scenarios::format::capsule::Capsule;
+use scenarios::format::check_name;
 use scenarios::format::schema::{CheckSpec, Expect, Scenario};
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::panics;
@@ -55,6 +56,7 @@ pub const ROUND: u64 = 48;
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Bug {
     /// The check that fails, or [`panics::CHECK`].
+    #[serde(deserialize_with = "check_name::read")]
     pub check: String,
     /// The kind of violation, or the source line of the panic.
     pub anomaly: String,
@@ -103,7 +105,7 @@ pub struct Hunt {
     #[serde(default, skip_serializing_if = "PropertyTally::is_empty")]
     pub properties: PropertyTally,
     /// For each check, the number of runs in which it had no verdict.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty", deserialize_with = "shard::read_by_check")]
     pub(crate) undecided: BTreeMap<String, u64>,
     /// What to add to the scenario, if no check could decide in any run.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -3,9 +3,12 @@
 //! A hunt's next trial depends on its earlier runs, so each shard is an independent hunt with a separate seed range.
 //! The merged result does not depend on where or in which order the shards ran.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use scenarios::campaigns::seeds::SeedShard;
+use scenarios::format::check_name;
+use serde::{Deserialize, Deserializer};
 
 use super::{Bug, Hunt, ListedRun, ROUND, Unjudged};
 
@@ -74,6 +77,26 @@ impl Hunt {
         }
         (known.count, known.first) = (count, first);
     }
+}
+
+/// Reads a count for each check.
+pub(super) fn read_by_check<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<BTreeMap<String, u64>, D::Error> {
+    let counts = BTreeMap::<String, u64>::deserialize(deserializer)?;
+    Ok(counts.into_iter().map(with_current_name).collect())
+}
+
+/// Reads pairs of a check and its anomaly.
+pub(super) fn read_failures<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Box<[(String, String)]>, D::Error> {
+    let failures = Vec::<(String, String)>::deserialize(deserializer)?;
+    Ok(failures.into_iter().map(with_current_name).collect())
+}
+
+fn with_current_name<T>((check, value): (String, T)) -> (String, T) {
+    (check_name::current(&check).into(), value)
 }
 
 /// Serde adapter that stores a capsule as the text of its file.

@@ -1,5 +1,8 @@
 //! Descriptions of the anomalies that checks report.
 
+use super::transactions::Anomaly;
+use super::transactions::order::Kind;
+
 /// The anomalies that more time may end.
 pub(crate) const LATE_WRITE: &str = "late write";
 pub(crate) const LATE_EFFECT: &str = "late effect";
@@ -143,9 +146,10 @@ pub fn all_anomalies() -> impl Iterator<Item = (&'static str, &'static str)> {
 #[must_use]
 pub fn describe_anomaly(name: &str) -> Option<String> {
     let find = |name: &str| ANOMALIES.iter().find(|(known, _)| *known == name).map(|(_, about)| *about);
-    let ordered = [("-process", "the order of each process"), ("-realtime", "real time")];
-    let part = |(ending, order): &(&str, &str)| {
-        Some(format!("{}, where {order} is part of the cycle", find(name.strip_suffix(ending)?)?))
-    };
-    find(name).map(str::to_string).or_else(|| ordered.iter().find_map(part))
+    if let Some(about) = find(name) {
+        return Some(about.to_string());
+    }
+    let (plain, kind) = Anomaly::parse(name).ok()?.ordering()?;
+    let order = if kind == Kind::Process { "the order of each process" } else { "real time" };
+    Some(format!("{}, where {order} is part of the cycle", find(plain.name())?))
 }

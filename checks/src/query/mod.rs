@@ -27,7 +27,7 @@ use crate::consistency::weak::{self, sequential, sessions};
 use crate::consistency::workloads::set_full;
 use crate::histories::key_names::NamedHistory;
 use crate::histories::{Clock, FileDetails, ParsedHistory};
-use crate::verdict::{Verdict, is_nothing_to_check, nothing_to_check};
+use crate::verdict::{Verdict, nothing_to_check};
 use dispatch::{CheckTarget, Level};
 use maelstrom::Checker;
 use workload::Workload;
@@ -255,7 +255,10 @@ impl Query {
             let fresh = Bounds { versions: Some(0), ..*bounds };
             let is_open = match &answer.verdict {
                 Verdict::Pass => invariant.judge(named, initial, &fresh).is_fail(),
-                Verdict::Unknown(reason) => is_nothing_to_check(reason),
+                // The times are not the cause if the reason stays the same without a time to settle.
+                Verdict::Unknown(_) => {
+                    invariant.judge(named, initial, &Bounds { settle: None, ..*bounds }) != answer.verdict
+                }
                 Verdict::Fail(_) => false,
             };
             if is_open {

@@ -120,6 +120,9 @@ pub trait Parts {
     fn warnings(&self) -> Vec<(String, String)>;
 
     fn custom_policies(&self) -> Vec<(Decision, &CustomPolicy)>;
+
+    /// Returns the part that the nodes of `group` scale or deploy, if they are its autoscaler or controller.
+    fn managed_by(&self, group: &str) -> Option<&str>;
 }
 
 /// A model whose roles differ between its groups of nodes, or have other names in a product's documentation.

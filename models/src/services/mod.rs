@@ -180,7 +180,7 @@ impl Model for Service {
     }
 
     fn terminology() -> Terminology {
-        let base = Terminology::new()
+        let base = crate::consensus::raft::with_replies(Terminology::new())
             .mark_phrases(vocabulary::ACTIONS, vocabulary::MEANINGS)
             .role("empty", RoleClass::Idle)
             .role("idle", RoleClass::Idle)

@@ -24,7 +24,7 @@ own_nodes: number, nodes: import('./recording.ts').NodeInfo[], clients: Array<st
 /**
  * The protocol's word for an epoch, such as "term" or "view".
  */
-epoch: string, story: Story, steps: Array<Step>, notes: Array<string>, faults: Array<FaultRow>, fault_lines: Array<number>,
+epoch: string, story: Story, steps: Array<Step>, faults: Array<FaultRow>, fault_lines: Array<number>,
 /**
  * Time at which all faults heal.
  */

@@ -3,14 +3,10 @@
 import { addressOfCommand } from './commands.js';
 import { copy } from './copy.js';
 
-/** `Change next: squall run … --set …: what it does`; a command may have colons between quotes. */
-const CHANGE = /^Change next: (squall (?:'[^']*'|"[^"]*"|[^'":]|:(?! ))*): (.*)$/s;
-
-function paragraph(box, text) {
+function paragraph(box, text, label) {
   const made = box.appendChild(document.createElement('p'));
-  const [, label, rest] = /^(Source|Look for|Change next): (.*)$/s.exec(text) ?? [null, '', text];
   if (label) made.appendChild(document.createElement('b')).textContent = `${label}: `;
-  quote(made, rest);
+  quote(made, text);
 }
 
 /** Adds a text, with what is between backticks as code. */
@@ -38,21 +34,23 @@ function command(box, line, effect, isLive) {
   quote(made, effect);
 }
 
+/** Adds the sections of the scenario's header comment. */
+function tellHeader(box, { story, source, look_for: lookFor, changes }, isLive) {
+  for (const text of story) paragraph(box, text);
+  if (source) paragraph(box, source, 'Source');
+  if (lookFor) paragraph(box, lookFor, 'Look for');
+  if (changes.length > 0) paragraph(box, '', 'Change next');
+  for (const change of changes) {
+    if (change.command) command(box, change.command, change.effect, isLive);
+    else paragraph(box, change.effect);
+  }
+}
+
 /** `isChanged` where the page shows another run than the one that these words are about. */
-export function tell(box, { about, notes, replay }, isLive, isChanged) {
+export function tell(box, { about, header, replay }, isLive, isChanged) {
   if (isChanged) paragraph(box, 'This run was changed. Without the changes:');
   if (about) paragraph(box, about);
-  let isFirst = true;
-  for (const note of notes) {
-    const [, line, effect] = CHANGE.exec(note) ?? [];
-    if (!line) {
-      paragraph(box, note);
-      continue;
-    }
-    if (isFirst) paragraph(box, 'Change next: ');
-    isFirst = false;
-    command(box, line, effect, isLive);
-  }
+  if (header) tellHeader(box, header, isLive);
   paragraph(box, 'Every event in a terminal:');
   command(box, replay, '', false);
 }

@@ -13,8 +13,17 @@ pub(crate) const WITNESSES_MAX: usize = 9;
 /// Renders every chart for which the run has data.
 #[must_use]
 pub fn run_pictures(run: &Run<'_>) -> Vec<Picture> {
-    let mut pictures: Vec<Picture> =
-        RUN_PLOTS.iter().filter_map(|(name, plot)| plot(run).map(|svg| ((*name).to_string(), svg))).collect();
+    [plots(run), witness_diagrams(run)].concat()
+}
+
+/// Renders the charts of the whole run.
+pub(crate) fn plots(run: &Run<'_>) -> Vec<Picture> {
+    RUN_PLOTS.iter().filter_map(|(name, plot)| plot(run).map(|svg| ((*name).to_string(), svg))).collect()
+}
+
+/// Renders the diagrams of the run's violations.
+pub(crate) fn witness_diagrams(run: &Run<'_>) -> Vec<Picture> {
+    let mut pictures = Vec::new();
     let mut case = ViolationContext::for_run(run.record);
     case.width = run.width();
     for (i, (check, witness)) in run.witnesses().take(WITNESSES_MAX).enumerate() {

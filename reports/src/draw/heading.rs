@@ -45,14 +45,14 @@ pub fn run_name(record: &Record) -> String {
     format!("{scenario} · seed {}", record.seed)
 }
 
-/// Formats a violation on one line: `not linearizable (stale read): …`. Omits the check if `check` is empty.
+/// Formats a violation on one line: `linearizable fails (stale read): …`. Omits the check if `check` is empty.
 #[must_use]
 pub fn violation(check: &str, witness: &Witness) -> String {
     let Witness { anomaly, headline, .. } = witness;
     if check.is_empty() || *anomaly == format!("not {check}") {
         format!("{anomaly}: {headline}")
     } else {
-        format!("not {check} ({anomaly}): {headline}")
+        format!("{check} fails ({anomaly}): {headline}")
     }
 }
 

@@ -66,8 +66,6 @@ fn report(run: &Run<'_>, pictures: &[Picture]) -> Markup {
         (Some(false), _) => " The scenario expects otherwise.",
         _ => "",
     };
-    let (witnesses, plots): (Vec<&Picture>, Vec<&Picture>) =
-        pictures.iter().partition(|(name, _)| name.starts_with("witness") || name.starts_with("cycle"));
     let narrow = run_pictures(&Run { is_slide: true, ..*run });
     html! {
         h1 { (run_name(record)) }
@@ -77,7 +75,7 @@ fn report(run: &Run<'_>, pictures: &[Picture]) -> Markup {
         (replay_command(run.replay))
         (run_details(record))
         (checks(run))
-        (figures(witnesses.into_iter().chain(plots), &narrow))
+        (figures(pictures, &narrow))
         @for own in service_tables(record) { (figure_table(&own)) }
         (faults(record))
         details { summary { "Metrics" } (metrics(run.metrics)) (marks(record)) (network(record)) }

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use checks::verdict::Witness;
 
 pub use crate::charts::run_charts::run_pictures;
-use crate::charts::run_charts::{WITNESSES_MAX, witness_file};
+use crate::charts::run_charts::{WITNESSES_MAX, plots, witness_diagrams, witness_file};
 use crate::charts::{RUN_PLOTS, WITNESS_PLOTS};
 use crate::data::Run;
 use crate::data::violation_context::ViolationContext;
@@ -64,7 +64,9 @@ fn write(
     folder: &Path,
 ) -> Result<Vec<PathBuf>, ReportError> {
     make_folder(folder)?;
-    let pictures = run_pictures(run);
+    let (plots, diagrams) = (plots(run), witness_diagrams(run));
+    let html = page(&[diagrams.as_slice(), &plots].concat());
+    let pictures = [plots, diagrams].concat();
     let plots = RUN_PLOTS.iter().map(|(name, _)| (*name).to_string());
     let witnesses =
         WITNESS_PLOTS.iter().flat_map(|(stem, _)| (0..WITNESSES_MAX).map(|index| witness_file(stem, index)));
@@ -73,7 +75,7 @@ fn write(
             remove_stale(folder, &name)?;
         }
     }
-    let mut paths = vec![write_file(folder, PAGE, &page(&pictures))?];
+    let mut paths = vec![write_file(folder, PAGE, &html)?];
     for (name, svg) in &pictures {
         paths.push(write_file(folder, name, svg)?);
     }

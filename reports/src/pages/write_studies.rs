@@ -54,36 +54,61 @@ pub fn is_study_chart(stem: &str) -> bool {
     CHARTS.contains(&sheet.map_or(stem, |(name, _)| name))
 }
 
-/// Writes each sheet to a file, and removes any further sheets of an earlier study. Returns the sheets and the paths.
-///
-/// `effect.svg` has the whole chart, even if that takes `effect-1.svg` and more. Each curve is a chart of its own.
-fn write_charts(
-    charts: Vec<(&str, Vec<String>)>,
-    folder: &Path,
-) -> Result<(Vec<Picture>, Vec<PathBuf>), ReportError> {
+/// A chart of a study, which may take several sheets.
+struct Chart {
+    /// The start of its files' names.
+    stem: &'static str,
+    sheets: Vec<String>,
+    /// Whether the sheets are parts of one chart. `effect.svg` then has the whole of `effect-1.svg` and the later ones.
+    is_whole: bool,
+    /// The replacement of the first sheet on a narrow screen.
+    narrow: Option<String>,
+}
+
+impl Chart {
+    fn new(stem: &'static str, sheets: Vec<String>) -> Chart {
+        Chart { stem, sheets, is_whole: true, narrow: None }
+    }
+
+    /// Each curve is a chart of its own.
+    fn of_curves(over_settings: &Curves) -> Chart {
+        Chart { is_whole: false, ..Chart::new("curve", curves(over_settings)) }
+    }
+}
+
+/// The sheets of some charts, and the paths of their files.
+#[derive(Default)]
+struct Written {
+    pictures: Vec<Picture>,
+    narrow: Vec<Picture>,
+    paths: Vec<PathBuf>,
+}
+
+/// Writes each sheet to a file, and removes any further sheets of an earlier study.
+fn write_charts(charts: Vec<Chart>, folder: &Path) -> Result<Written, ReportError> {
     make_folder(folder)?;
-    let mut pictures = Vec::new();
-    let mut paths = Vec::new();
-    for (name, sheets) in charts {
-        let file = |index| format!("{}.svg", numbered(name, index));
+    let mut written = Written::default();
+    for Chart { stem, sheets, is_whole, narrow } in charts {
+        let file = |index| format!("{}.svg", numbered(stem, index));
         for stale in (sheets.len()..).map(file).take_while(|stale| folder.join(stale).exists()) {
             remove_stale(folder, &stale)?;
         }
-        let mut first = format!("{name}-1.svg");
-        if sheets.len() > 1 && name != "curve" {
-            paths.push(write_file(folder, &file(0), &overview(name, &sheets))?);
+        let mut first = format!("{stem}-1.svg");
+        if sheets.len() > 1 && is_whole {
+            written.paths.push(write_file(folder, &file(0), &overview(stem, &sheets))?);
         } else {
-            if name != "curve" {
+            if is_whole {
                 remove_stale(folder, &first)?;
             }
             first = file(0);
         }
+        written.narrow.extend(narrow.map(|svg| (first.clone(), svg)));
         for (file, svg) in [first].into_iter().chain((1..).map(file)).zip(sheets) {
-            paths.push(write_file(folder, &file, &svg)?);
-            pictures.push((file, svg));
+            written.paths.push(write_file(folder, &file, &svg)?);
+            written.pictures.push((file, svg));
         }
     }
-    Ok((pictures, paths))
+    Ok(written)
 }
 
 /// Writes the page, and returns its path before those of the `charts`.
@@ -108,8 +133,11 @@ pub fn write_exploration_with(
 ) -> Result<Vec<PathBuf>, ReportError> {
     let spread = Vec::from_iter(infection(input));
     let open = spread.len() + 1;
-    let (pictures, paths) = write_charts(
-        vec![("infection", spread), ("distributions", distributions::sheets(input, Paging::Slides))],
+    let Written { pictures, paths, .. } = write_charts(
+        vec![
+            Chart::new("infection", spread),
+            Chart::new("distributions", distributions::sheets(input, Paging::Slides)),
+        ],
         folder,
     )?;
     let svgs: Vec<&str> = pictures.iter().map(|(_, svg)| svg.as_str()).collect();
@@ -137,25 +165,27 @@ pub fn write_comparison_with(
     folder: &Path,
 ) -> Result<Vec<PathBuf>, ReportError> {
     let mut charts = vec![
-        ("curve", curves(over_settings)),
-        ("phases", input.phases.iter().flat_map(phases::sheets).collect()),
-        ("effect", effect::sheets(input, Paging::Slides)),
-        ("candidates", candidates::sheets(input, Paging::Slides)),
+        Chart::of_curves(over_settings),
+        Chart {
+            narrow: input.phases.as_ref().map(slide),
+            ..Chart::new("phases", input.phases.iter().flat_map(phases::sheets).collect())
+        },
+        Chart::new("effect", effect::sheets(input, Paging::Slides)),
+        Chart::new("candidates", candidates::sheets(input, Paging::Slides)),
     ];
     // The course of a bad day shows its regression best. Otherwise a single run only illustrates the means.
     let position = if runs.len() > 1 { 1 } else { 3 };
     charts.insert(
         position,
-        ("courses", if runs.is_empty() { Vec::new() } else { courses(&input.title, runs) }),
+        Chart::new("courses", if runs.is_empty() { Vec::new() } else { courses(&input.title, runs) }),
     );
-    let (pictures, paths) = write_charts(charts, folder)?;
-    let first_phases = pictures.iter().map(|(name, _)| name.clone()).find(|name| name.starts_with("phases"));
+    let Written { pictures, narrow, paths } = write_charts(charts, folder)?;
     let study = CampaignReport {
         title: format!("{} · {} · {}", input.title, count(input.worlds, "run"), input.origin),
         words: input.conclusions.clone(),
         replay: input.replay.clone(),
         pictures,
-        narrow: Vec::from_iter(first_phases.zip(input.phases.as_ref().map(slide))),
+        narrow,
         tables: input.shown().map(|metric| input.table(metric)).collect(),
     };
     write_page(&campaign_page(&study), paths, folder)
@@ -197,14 +227,14 @@ pub fn write_sweep_with(
     folder: &Path,
 ) -> Result<Vec<PathBuf>, ReportError> {
     let mut charts = vec![
-        ("pareto", Vec::from_iter(pareto(input))),
-        ("curve", curves(over_settings)),
-        ("heatmap", heatmap::sheets(input, Paging::Slides)),
+        Chart::new("pareto", Vec::from_iter(pareto(input))),
+        Chart::of_curves(over_settings),
+        Chart::new("heatmap", heatmap::sheets(input, Paging::Slides)),
     ];
     if over_settings.all.iter().any(|curve| curve.lines.len() > Curve::LINES_MAX) {
         charts.swap(1, 2);
     }
-    let (pictures, paths) = write_charts(charts, folder)?;
+    let Written { pictures, paths, .. } = write_charts(charts, folder)?;
     let mut study = CampaignReport {
         narrow: Vec::new(),
         title: format!("{} · {}", input.title, count(input.points.len() as u64, "point")),
@@ -214,8 +244,8 @@ pub fn write_sweep_with(
         tables: vec![points],
     };
     // With one parameter there is nothing to rank, so that chart is only a file.
-    let (ranking, more_paths) =
-        write_charts(vec![("sensitivity", sensitivity::sheets(input, Paging::Slides))], folder)?;
+    let Written { pictures: ranking, paths: more_paths, .. } =
+        write_charts(vec![Chart::new("sensitivity", sensitivity::sheets(input, Paging::Slides))], folder)?;
     if input.parameters.len() > 1 {
         study.pictures.extend(ranking);
         study.tables.extend(input.sensitivity.iter().map(|entry| input.sensitivity_table(entry)));
@@ -246,7 +276,8 @@ pub fn write_stability(input: &Stability, folder: &Path) -> Result<Vec<PathBuf>,
 /// Fails if a file cannot be written. Each file is written atomically.
 pub fn write_validation(input: &ValidationReport, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
     let (head, rows) = (input.head.clone(), input.cells.clone());
-    let (pictures, paths) = write_charts(vec![("validation", validation(input))], folder)?;
+    let Written { pictures, paths, .. } =
+        write_charts(vec![Chart::new("validation", validation(input))], folder)?;
     let study = CampaignReport {
         narrow: Vec::new(),
         title: format!("{} · validation", input.scenario),
@@ -264,11 +295,11 @@ pub fn write_validation(input: &ValidationReport, folder: &Path) -> Result<Vec<P
 /// Fails if a file cannot be written. Each file is written atomically.
 pub fn write_capacity(input: &CapacityReport, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
     let (head, rows) = (input.head.clone(), input.cells.clone());
-    let mut charts = vec![("capacity", capacity(input))];
+    let mut charts = vec![Chart::new("capacity", capacity(input))];
     if !input.curve.is_empty() {
-        charts.push(("load", load_curve(input)));
+        charts.push(Chart::new("load", load_curve(input)));
     }
-    let (pictures, paths) = write_charts(charts, folder)?;
+    let Written { pictures, paths, .. } = write_charts(charts, folder)?;
     let study = CampaignReport {
         title: format!("{} · capacity", input.scenario),
         words: input.sentences.clone(),

@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Summarize;
 use super::caveat_tally::CaveatTally;
+use crate::format::check_name;
 use crate::format::limits::CHECK;
 use crate::runner::Outcome;
 use crate::runner::caveats::Caveat;
@@ -49,11 +50,11 @@ pub struct RunSummary {
 pub struct LoggedSummary {
     #[serde(flatten)]
     pub summary: RunSummary,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "check_name::read_list")]
     pub failed_checks: Vec<String>,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "check_name::read_list")]
     pub passed_checks: Vec<String>,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "check_name::read_list")]
     pub undecided_checks: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub caveats: Vec<Caveat>,

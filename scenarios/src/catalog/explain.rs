@@ -137,7 +137,7 @@ fn explain_thing(name: &str) -> Result<String, Vec<String>> {
     if !sections.is_empty() {
         return Ok(sections.join("\n\n"));
     }
-    // Results name a check by its alias in lower case, so look up aliases too.
+    // Stored results name some checks by an alias in lower case.
     let checks = CheckSpec::SHAPE.members();
     if let Some(check) =
         checks.iter().find(|check| check.aliases().any(|alias| normalize(alias) == normalize(name)))

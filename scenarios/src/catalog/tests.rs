@@ -19,9 +19,13 @@ fn every_thing_has_a_sentence_and_can_be_explained() {
 
 #[test]
 fn a_check_is_known_by_the_name_that_its_verdict_has() {
-    for (alias, name) in
-        [("recovers", "Recovers"), ("steady", "StableLeader"), ("read your writes", "ReadYourWrites")]
-    {
+    for (alias, name) in [
+        ("recovers", "Recovers"),
+        ("stable leader", "StableLeader"),
+        ("steady", "StableLeader"),
+        ("no stale reads", "NoStaleReads"),
+        ("read your writes", "ReadYourWrites"),
+    ] {
         // Scenarios that are named after one spelling follow the description.
         let described = |name| explain(name).unwrap().split("\n\nscenarios: ").next().map(String::from);
         assert_eq!(described(alias), described(name), "{alias}");

@@ -20,6 +20,7 @@ use crate::campaigns::property_tally::PropertyTally;
 use crate::campaigns::run_summary::unbounded_metrics;
 use crate::campaigns::seeds::Seeds;
 use crate::campaigns::{Campaign, RunKey, Summarize};
+use crate::format::check_name;
 use crate::format::schema::{CheckSpec, Expect};
 use crate::format::validated::ValidScenario;
 use crate::runner::Outcome;
@@ -99,6 +100,7 @@ pub struct SeedSummary {
 /// The result of a check that failed or was inconclusive.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct FailedCheck {
+    #[serde(deserialize_with = "check_name::read")]
     pub name: String,
     /// `fail` or `unknown`.
     pub verdict: String,

@@ -8,6 +8,7 @@ use sim_core::types::describe::{Member, Shape};
 use sim_core::{Describe as _, Fingerprint};
 
 use crate::format::build_id::{build, has_other_programs, program};
+use crate::format::check_name;
 use crate::format::error::ScenarioError;
 use crate::format::escape::visible;
 use crate::format::schema::{ModelSpec, Scenario};
@@ -153,6 +154,7 @@ impl Capsule {
             ));
         }
         let build = Some(squall).filter(|theirs| theirs != build());
+        let failing = failing.map(|name| check_name::current(&name).into());
         Ok(Capsule { loaded, seed, fingerprint, check: failing, build })
     }
 

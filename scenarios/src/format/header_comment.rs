@@ -105,19 +105,6 @@ impl Header {
             }),
         }
     }
-
-    /// Renders the header as paragraphs, with a full command for each suggested change.
-    #[must_use]
-    pub fn paragraphs(&self, verb: &str, name: &str) -> Vec<String> {
-        let named = [("Source", &self.source), ("Look for", &self.look_for)];
-        let named = named.into_iter().filter(|(_, text)| !text.is_empty());
-        let named = named.map(|(name, text)| format!("{name}: {text}"));
-        let change = |change: &Suggestion| match change.command(verb, name, None) {
-            Some(command) => format!("Change next: {command}: {}", change.effect),
-            None => format!("Change next: {}", change.effect),
-        };
-        self.story.iter().cloned().chain(named).chain(self.changes.iter().map(change)).collect()
-    }
 }
 
 impl Suggestion {
@@ -206,7 +193,7 @@ mod tests {
         let opening = Header::of("Mine.\n\nOurs.\nChange next: the rate (twice as much)");
         assert_eq!(opening.story, ["Mine.", "Ours."]);
         assert_eq!(opening.changes[0].action, Action::None);
-        assert_eq!(opening.paragraphs("run", "x")[2], "Change next: the rate (twice as much)");
+        assert_eq!(opening.changes[0].effect, "the rate (twice as much)");
         assert!(opening.first_problem().is_some_and(|reason| reason.contains("Look for")));
         assert_eq!(Header::of(""), Header::default());
     }

@@ -3,6 +3,7 @@
 pub(crate) mod arrivals;
 pub mod build_id;
 pub mod capsule;
+pub mod check_name;
 pub mod error;
 pub mod escape;
 pub mod header_comment;

@@ -7,6 +7,7 @@ use sim_core::Time;
 use sim_core::faults::intervention::Change;
 use sim_core::records::Record;
 
+use crate::format::check_name;
 use crate::format::escape::shortened;
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::format::validated::ValidScenario;
@@ -128,6 +129,7 @@ impl<'a> FailureOracle<'a> {
                 "this needs runs that repeat, but the programs run on the wall clock: {reason}"
             ));
         }
+        let check = check.map(check_name::current);
         let outcome = attempt(loaded, seed);
         let failing = || outcome.checks.iter().filter(|item| item.verdict.is_fail());
         let wanted = failing().filter(|item| check.is_none_or(|name| item.name == name));

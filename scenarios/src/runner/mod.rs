@@ -249,12 +249,6 @@ impl Outcome {
         idle.map(|index| format!("{} was never injected", names.get(index))).collect()
     }
 
-    /// Returns the marks named by `Sometimes` checks that did not occur in this run.
-    #[must_use]
-    pub fn never_fired(&self) -> Vec<&str> {
-        never_fired(&self.checks)
-    }
-
     /// Returns the JSON document that `run --json` prints.
     #[must_use]
     pub fn to_json(&self) -> Value {
@@ -304,11 +298,6 @@ impl Outcome {
             }),
         })
     }
-}
-
-pub(crate) fn never_fired(checks: &[CheckResult]) -> Vec<&str> {
-    let unseen = checks.iter().filter(|check| check.verdict.word() == "unknown");
-    unseen.filter_map(|check| CheckSpec::sometimes_mark(&check.name)).collect()
 }
 
 /// Encodes a check result as JSON, including the witness of a failure.

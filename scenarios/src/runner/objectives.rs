@@ -41,7 +41,7 @@ pub fn objectives(scenario: &Scenario, record: &Record) -> Vec<Objective> {
     let planned =
         |(name, from, until)| PlannedWork { name, from: Time::ZERO + from, until: Time::ZERO + until };
     let mut planned: Vec<PlannedWork> = scenario.model.get().planned().into_iter().map(planned).collect();
-    planned.extend(rollouts(record));
+    planned.extend(rollouts(scenario, record));
     let objective = |(goal, period): (Goal, Option<SimDuration>)| {
         let account = budget_report(record, &goal, period, &planned)?;
         let several = period.filter(|period| record.ended.0 >= 2 * period.0);
@@ -52,7 +52,8 @@ pub fn objectives(scenario: &Scenario, record: &Record) -> Vec<Objective> {
 }
 
 /// Returns the intervals of service rollouts and rollbacks, derived from their controllers' status changes.
-fn rollouts(record: &Record) -> Vec<PlannedWork> {
+fn rollouts(scenario: &Scenario, record: &Record) -> Vec<PlannedWork> {
+    let parts = scenario.model.get().capabilities().parts;
     let roles = Roles::of(record);
     let mut found: Vec<(Peer, PlannedWork)> = Vec::new();
     for change in &record.statuses {
@@ -63,7 +64,8 @@ fn rollouts(record: &Record) -> Vec<PlannedWork> {
         }
         if roles.class_of(&change.role) == RoleClass::Deploying {
             let node = record.nodes.get(change.node.index()).map_or("", |node| node.name.as_str());
-            let service = node.rsplit_once("-controller").map_or(node, |(service, _)| service);
+            let service =
+                parts.and_then(|parts| parts.managed_by(record.group_of(change.node))).unwrap_or(node);
             let name = format!("{} of {service}", change.role);
             found.push((change.node, PlannedWork { name, from: change.at, until: record.ended }));
         }

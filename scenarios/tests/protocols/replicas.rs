@@ -25,12 +25,16 @@ fn a_system_without_repair_stays_apart_though_its_reads_agree() {
     let loaded = loaded("quorum/never-repaired", &[]);
     for seed in 1..=6 {
         let outcome = run(&loaded, seed, &RunOptions::default());
-        assert_eq!((word(&outcome, "converges"), word(&outcome, "agrees")), ("pass", "fail"), "seed {seed}");
+        assert_eq!(
+            (word(&outcome, "converges"), word(&outcome, "replicas converge")),
+            ("pass", "fail"),
+            "seed {seed}"
+        );
     }
     // With anti-entropy, the replicas converge.
     let repaired = "model.Quorum.anti_entropy=Some((every:\"50ms\"))";
-    assert_eq!(failures("quorum/never-repaired", &[repaired], "agrees", 6), 0);
-    assert_eq!(failures("quorum/strict", &[], "agrees", 6), 0);
+    assert_eq!(failures("quorum/never-repaired", &[repaired], "replicas converge", 6), 0);
+    assert_eq!(failures("quorum/strict", &[], "replicas converge", 6), 0);
 }
 
 #[test]
@@ -83,10 +87,10 @@ fn objects_spread_by_whatever_gossip_there_is() {
     }
     // Without anti-entropy, rumors die out before reaching every node (Demers et al.), so some replica stays stale.
     let alone = "model.Crdt.via=Rumor(interest:Counter(k:1,resets:false),compare_every:0)";
-    assert!(failures("crdt/cart", &[alone], "agrees", 4) > 0);
+    assert!(failures("crdt/cart", &[alone], "replicas converge", 4) > 0);
     // A broadcast tree alone also misses nodes that were down or partitioned during the broadcast.
     let tree = "model.Crdt.via.Plumtree.compare_every=0";
-    assert!(failures("crdt/along-a-tree", &[tree], "agrees", 2) > 0);
+    assert!(failures("crdt/along-a-tree", &[tree], "replicas converge", 2) > 0);
 }
 
 /// A broadcast tree over five nodes.
@@ -112,10 +116,10 @@ fn every_kind_of_crdt_agrees_along_a_tree() {
         let set: Vec<&str> =
             [kind.as_str(), &via].into_iter().chain((mix.len() > 30).then_some(&*mix)).collect();
         let outcome = run(&loaded(name, &set), 1, &RunOptions::default());
-        assert!(word(&outcome, "agrees") == "pass", "{name} {kind}: {:?}", outcome.checks);
+        assert!(word(&outcome, "replicas converge") == "pass", "{name} {kind}: {:?}", outcome.checks);
         assert!(outcome.record.marks.contains_key("payload sent"), "{name} {kind}");
     }
-    assert_eq!(failures("crdt/along-a-tree", &[], "agrees", 2), 0);
+    assert_eq!(failures("crdt/along-a-tree", &[], "replicas converge", 2), 0);
 }
 
 #[test]
@@ -141,7 +145,7 @@ fn a_session_that_brings_its_context_makes_no_siblings() {
 fn levels_are_those_of_each_request() {
     let fresh = |reads: &str, writes: &str| {
         let levels = format!("clients[0].levels=(reads:{reads},writes:{writes})");
-        failures("quorum/mixed-levels", &[&levels], "fresh", 4)
+        failures("quorum/mixed-levels", &[&levels], "no stale reads", 4)
     };
     assert_eq!(fresh("[(All,1)]", "[(One,1)]"), 0);
     assert_eq!(fresh("[(One,1)]", "[(All,1)]"), 0);
@@ -167,8 +171,8 @@ fn a_join_survives_the_loss_of_what_it_moves() {
         "model.Quorum.anti_entropy=Some((every:\"100ms\"))",
         "clients[0].stop=Some(\"6s\")",
     ];
-    assert_eq!(failures("quorum/node-joins", &lossy, "fresh", 4), 0);
-    assert_eq!(failures("quorum/node-joins", &lossy, "agrees", 4), 0);
+    assert_eq!(failures("quorum/node-joins", &lossy, "no stale reads", 4), 0);
+    assert_eq!(failures("quorum/node-joins", &lossy, "replicas converge", 4), 0);
 }
 
 #[test]
@@ -199,9 +203,9 @@ fn newcomers_that_are_read_before_they_have_the_data_are_stale() {
         "faults[0].swarm=0%",
         "model.Quorum.admin=[(at:\"500ms\",do:Join(4)),(at:\"1500ms\",do:Join(5)),(at:\"2500ms\",do:Leave(0))]",
     ];
-    assert_eq!(failures("quorum/grow-and-shrink", &one, "fresh", 20), 0);
+    assert_eq!(failures("quorum/grow-and-shrink", &one, "no stale reads", 20), 0);
     let rash: Vec<&str> = one.into_iter().chain(["model.Quorum.move_first=false"]).collect();
-    assert!(failures("quorum/grow-and-shrink", &rash, "fresh", 20) > 1);
+    assert!(failures("quorum/grow-and-shrink", &rash, "no stale reads", 20) > 1);
 }
 
 #[test]
@@ -239,20 +243,20 @@ fn each_anomaly_is_found_by_its_name_and_sound_settings_have_none() {
         found.unwrap_or_else(|| panic!("{name}: no check {check}")).detail.clone()
     };
     for (name, check, anomaly) in [
-        ("quorum/r1w1-stale", "fresh", "stale read: "),
-        ("quorum/lost-updates", "updates", "lost update: "),
+        ("quorum/r1w1-stale", "no stale reads", "stale read: "),
+        ("quorum/lost-updates", "no lost updates", "lost update: "),
         ("quorum/lww-skew-loses-writes", "durable", "lost update: "),
         ("session/monotonic-reads-lost", "monotonic reads", "non-monotonic read: "),
         ("quorum/tombstone-resurrection", "durable", "resurrected write: "),
-        ("quorum/never-repaired", "agrees", "divergence: "),
+        ("quorum/never-repaired", "replicas converge", "divergence: "),
     ] {
         let found = (1..=3).filter(|seed| detail_of(name, &[], check, *seed).starts_with(anomaly)).count();
         assert!(found >= 2, "{name}: {anomaly} on {found} of 3 seeds");
     }
     // Dotted version vectors lose no updates. Per-coordinator version vectors and single version numbers do.
-    assert_eq!(failures("quorum/lost-updates", &["model.Quorum.versions=Dotted"], "updates", 6), 0);
-    assert_eq!(failures("quorum/lost-updates", &["model.Quorum.versions=Vectors"], "updates", 6), 6);
-    assert_eq!(failures("quorum/lost-updates", &["model.Quorum.versions=Numbered"], "updates", 6), 6);
+    assert_eq!(failures("quorum/lost-updates", &["model.Quorum.versions=Dotted"], "no lost updates", 6), 0);
+    assert_eq!(failures("quorum/lost-updates", &["model.Quorum.versions=Vectors"], "no lost updates", 6), 6);
+    assert_eq!(failures("quorum/lost-updates", &["model.Quorum.versions=Numbered"], "no lost updates", 6), 6);
     // A store that keeps concurrent versions (siblings) is durable but not linearizable.
     let asked = ["checks=[Durable(\"1s\"),Linearizable]", "expect=Holds"];
     assert_eq!(detail_of("quorum/siblings", &asked, "durable", 1), "no lost or resurrected writes");
@@ -314,8 +318,12 @@ fn a_node_that_has_left_is_no_replica() {
     let loaded = ValidScenario::parse("inline", text, &[]).unwrap_or_else(|error| panic!("{error}"));
     let outcome = run(&loaded, 1, &RunOptions::default());
     assert_eq!(outcome.record.marks.get("membership changed"), Some(&1), "{:?}", outcome.record.marks);
-    assert_eq!(word(&outcome, "agrees"), "pass", "{:?}", outcome.checks);
+    assert_eq!(word(&outcome, "replicas converge"), "pass", "{:?}", outcome.checks);
     let stays = ValidScenario::parse("inline", text, &["model.Quorum.admin=[]".into()])
         .unwrap_or_else(|error| panic!("{error}"));
-    assert_eq!(word(&run(&stays, 1, &RunOptions::default()), "agrees"), "pass", "n1 tells the others of it");
+    assert_eq!(
+        word(&run(&stays, 1, &RunOptions::default()), "replicas converge"),
+        "pass",
+        "n1 tells the others of it"
+    );
 }

@@ -39,6 +39,8 @@ const INSERT: u32 = u32::MAX / 2;
 const PANIC: &str = "panic at ";
 const POLICY: &str = "error of a custom policy";
 const ESCAPE: &str = "escape from the simulation";
+/// The name under which earlier releases stored the fault `Buggify`.
+const FORMER_BUGGIFY: &str = "Unusual";
 /// The start of the suffix that `Injection::description` writes.
 const NO_EFFECT: &str = "(no effect: ";
 
@@ -190,7 +192,7 @@ impl From<&Injection> for LivingInjection {
         LivingInjection {
             at,
             until,
-            fault: FaultKind::named(fault),
+            fault: FaultKind::named(if fault == FORMER_BUGGIFY { "Buggify" } else { fault }),
             targets: targets.clone(),
             detail,
             no_effect,
@@ -340,6 +342,13 @@ mod tests {
     use crate::records::{Abort, DeadlockReport, Injection, Limit, Record};
     use crate::types::peer::Peer;
     use crate::types::time::Time;
+
+    #[test]
+    fn a_fault_with_a_former_name_reads_as_the_current_one() {
+        let mut record = Record::default();
+        record.faults.push(Injection::new(FaultKind::Other("Unusual".into()), Time(1), None, Vec::new()));
+        assert_eq!(round_trip(&record).faults[0].fault.name(), "Buggify");
+    }
 
     #[test]
     fn every_encoded_fact_survives_storage_under_its_released_name() {

@@ -8,7 +8,6 @@ use checks::stats::proportion::Proportion;
 use models::interface::external::FAILED;
 use scenarios::explore::{Exploration, Explored, SeedRun};
 use scenarios::format::limits::CHECK;
-use scenarios::format::schema::CheckSpec;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::replay::command;
 use sim_core::types::number::{counted, mean_with_interval};
@@ -48,14 +47,14 @@ fn failures_to_list(result: &Exploration, all: bool) -> Vec<&SeedRun> {
 }
 
 /// Formats each check that was undecided in some runs, with a count and a reason.
-fn undecided(result: &Exploration) -> String {
+fn undecided(loaded: &ValidScenario, result: &Exploration) -> String {
     let mut checks: BTreeMap<&str, (u64, &str)> = BTreeMap::new();
     for summary in result.runs.iter().filter_map(|run| run.result.as_ref().ok()) {
         // Skip the resource limit check, which is listed separately. Also skip `sometimes` checks, which need just one
         // of the runs to reach their mark.
         let open = summary.failed.iter().filter(|check| !check.is_fail());
         for check in
-            open.filter(|check| check.name != CHECK && CheckSpec::sometimes_mark(&check.name).is_none())
+            open.filter(|check| check.name != CHECK && !loaded.scenario.is_sometimes_check(&check.name))
         {
             checks.entry(&check.name).or_insert((0, &check.detail)).0 += 1;
         }
@@ -93,7 +92,7 @@ pub fn verdicts(loaded: &ValidScenario, explored: &Explored, all: bool) -> Scree
     let evidence = failures(loaded, result, all)
         + &hidden(explored)
         + &at_limits(result)
-        + &undecided(result)
+        + &undecided(loaded, result)
         + &properties.summary();
     let mut screen =
         Screen { answer, evidence: vec![evidence], caveats: caveats.sentences(), next: Vec::new() };

@@ -109,24 +109,21 @@ fn findings(imported: &Imported) -> String {
     }
     if let Some(found) = &imported.manifests {
         let nouns = [
-            (found.workloads, "workload"),
-            (found.services, "Service"),
-            (found.replicas as usize, "replica"),
-            (found.cpu_limits, "CPU limit"),
-            (found.liveness, "liveness probe"),
-            (found.readiness, "readiness probe"),
-            (found.hpa, "autoscaler"),
-            (found.env_edges, "edge in variables"),
-            (found.virtual_services, "VirtualService"),
-            (found.destination_rules, "DestinationRule"),
+            (found.workloads, "workload", ""),
+            (found.services, "Service", ""),
+            (found.replicas as usize, "replica", ""),
+            (found.cpu_limits, "CPU limit", ""),
+            (found.liveness, "liveness probe", ""),
+            (found.readiness, "readiness probe", ""),
+            (found.hpa, "autoscaler", ""),
+            (found.env_edges, "edge", " in variables"),
+            (found.virtual_services, "VirtualService", ""),
+            (found.destination_rules, "DestinationRule", ""),
         ];
-        let phrase = |(count, noun): &(usize, &str)| match noun.split_once(" in ") {
-            Some((noun, place)) => format!("{} in {place}", counted(*count as u64, noun)),
-            None => counted(*count as u64, noun),
-        };
+        let phrase = |(count, noun, place): &(usize, &str, &str)| counted(*count as u64, noun) + place;
         counts.push((
             "manifests".into(),
-            nouns.iter().filter(|(count, _)| *count > 0).map(phrase).collect::<Vec<_>>().join(", "),
+            nouns.iter().filter(|(count, ..)| *count > 0).map(phrase).collect::<Vec<_>>().join(", "),
         ));
     }
     if let Some(found) = &imported.dependencies {

@@ -170,11 +170,8 @@ fn load_of(entry: &EntryLoad, share: f64, seconds: f64) -> Option<Load> {
 fn spans_of(loaded: &ValidScenario, record: &Record) -> Spans {
     let (traces, mut spans) = (Traces::of(loaded, record), Spans::default());
     let graph = loaded.scenario.model.settings::<models::services::Service>();
-    let is_sidecar = |name: &str| {
-        name.ends_with("-sidecar")
-            && graph
-                .is_some_and(|graph| !graph.services.contains_key(name) && !graph.proxies.contains_key(name))
-    };
+    let sidecars = graph.map(models::services::Service::sidecars).unwrap_or_default();
+    let is_sidecar = |name: &str| sidecars.iter().any(|sidecar| sidecar == name);
     let (hidden, own): (Vec<_>, Vec<_>) =
         record.spans.iter().enumerate().partition(|(_, span)| is_sidecar(traces.service(span.node)));
     let parents: BTreeMap<_, _> =

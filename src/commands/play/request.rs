@@ -111,11 +111,9 @@ fn play(world: &World, from: Option<Time>) -> Result<String, Refusal> {
         "command": command("run"),
         "notes": notes,
     });
-    let opening = loaded.opening().paragraphs("run", &loaded.name);
     let fault_lines = loaded.scenario.fault_ids();
     let played = PlayerData {
         recording: &recording,
-        notes: &opening,
         fault_lines: &fault_lines,
         duration: loaded.scenario.run.duration,
     };

@@ -59,19 +59,27 @@ pub fn metrics(loaded: &ValidScenario, outcome: &Outcome, show_all: bool) -> Str
 /// The metrics that a summary shows by default: those that the scenario's checks or the "Look for" hint of its header
 /// comment name, and those in `WARNINGS` and `HEADLINES`.
 pub struct MainMetrics {
-    checks: Vec<String>,
+    /// The metrics and marks that the checks name.
+    checked: Vec<String>,
     look_for: String,
 }
 
 impl MainMetrics {
     pub fn of(loaded: &ValidScenario) -> MainMetrics {
-        let checks = loaded.scenario.all_checks().map(CheckSpec::name).collect();
-        MainMetrics { checks, look_for: loaded.opening().look_for }
+        let subject = |check: &CheckSpec| match check {
+            CheckSpec::Metric(name, ..)
+            | CheckSpec::Count(name, ..)
+            | CheckSpec::Reaches(name)
+            | CheckSpec::Sometimes(name) => Some(name.clone()),
+            _ => None,
+        };
+        let checked = loaded.scenario.all_checks().filter_map(subject).collect();
+        MainMetrics { checked, look_for: loaded.opening().look_for }
     }
 
     /// Returns the importance of a main metric, 0 for the highest. Returns `None` for other metrics.
     pub fn rank(&self, name: &str) -> Option<usize> {
-        let is_checked = self.checks.iter().any(|check| check.split(' ').any(|word| word == name));
+        let is_checked = self.checked.iter().any(|checked| checked == name);
         if is_checked || self.look_for.contains(&format!("`{name}`")) {
             return Some(0);
         }

@@ -5,6 +5,7 @@
 
 use std::path::Path;
 
+use scenarios::format::check_name;
 use scenarios::format::error::ScenarioError;
 use scenarios::format::{input, library};
 use scenarios::resolve::compared_scenarios;
@@ -138,7 +139,8 @@ pub fn read(name: &str, text: &str) -> Result<(Vec<Source>, Settings), ScenarioE
     let mut bounds = Vec::new();
     for (i, bound) in file.require.iter().enumerate() {
         let parsed = bound.parse::<Requirement>();
-        bounds.push(parsed.map_err(|reason| document.error_at(&format!("require[{i}]"), &reason, &[]))?);
+        let bound = parsed.map_err(|reason| document.error_at(&format!("require[{i}]"), &reason, &[]))?;
+        bounds.push(Requirement { metric: check_name::in_metric(&bound.metric), ..bound });
     }
     if !bounds.is_empty() && file.metrics.is_empty() {
         return Err(document
@@ -166,7 +168,8 @@ pub fn read(name: &str, text: &str) -> Result<(Vec<Source>, Settings), ScenarioE
         metrics: file
             .metrics
             .iter()
-            .map(|text| text.parse().unwrap_or_else(|never| match never {}))
+            .map(|text| text.parse::<Metric>().unwrap_or_else(|never| match never {}))
+            .map(|metric| Metric { name: check_name::in_metric(&metric.name), ..metric })
             .collect(),
         bounds,
         baseline: file.baseline,

@@ -2,6 +2,7 @@
 
 use checks::metric::failure_rate::FailureRate;
 use checks::metric::is_known;
+use scenarios::format::check_name;
 use scenarios::format::schema::{CheckSpec, Scenario};
 use scenarios::format::validated::erased;
 use scenarios::syntax::read_node;
@@ -18,7 +19,7 @@ pub struct NamedCheck {
 }
 
 impl NamedCheck {
-    /// Finds a check by its name in results (`fresh`) or in files (`NoStaleReads`). A check that the scenario lacks
+    /// Finds a check by its name in results (`no stale reads`) or in files (`NoStaleReads`). A check that the scenario lacks
     /// must need no settings.
     #[must_use]
     pub fn find(scenario: &Scenario, name: &str) -> Option<NamedCheck> {
@@ -27,6 +28,8 @@ impl NamedCheck {
             _ if is_known(name) => return None,
             _ => name,
         };
+        let name = name.to_lowercase();
+        let name = check_name::current(&name);
         let is_meant = |check: &CheckSpec| {
             let text = ron::to_string(erased(check)).unwrap_or_default();
             let variant = tree(&text).and_then(|node| CheckSpec::SHAPE.member(node.name()?));

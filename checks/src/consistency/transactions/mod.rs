@@ -19,7 +19,7 @@ mod internal;
 pub(crate) mod lattice;
 mod list_append;
 mod log;
-mod order;
+pub(super) mod order;
 mod premises;
 mod registers;
 mod rw_register;

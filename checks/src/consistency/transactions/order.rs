@@ -5,8 +5,8 @@
 //! using a linear number of edges. Within a component, only the edges that no other edges imply are kept (the
 //! transitive reduction), as in Elle §6. Only the order of events in the history matters, not timestamps.
 
-use super::lattice::AnomalySet;
-use super::{Log, TxnOutcome, lattice};
+use super::lattice::{Anomaly, AnomalySet};
+use super::{Log, TxnOutcome};
 use crate::consistency::graph::Edge;
 
 /// Write-write dependency: the target overwrote the source's version.
@@ -33,16 +33,10 @@ pub(crate) enum Kind {
 impl Kind {
     /// Returns the kind of ordering edges needed to detect all `wanted` anomalies.
     pub fn needed(wanted: AnomalySet) -> Kind {
-        let any = |ending: &str| {
-            let cycles =
-                |name: &str| name.starts_with("G0") || name.starts_with("G1c") || name.starts_with("G2");
-            let of_cycles =
-                |name: &str| cycles(name) || name.starts_with("G-single") || name.starts_with("G-non");
-            wanted.iter().any(|a: lattice::Anomaly| a.name().ends_with(ending) && of_cycles(a.name()))
-        };
-        if any("-realtime") {
+        let any = |kind| wanted.iter().filter_map(Anomaly::ordering).any(|(_, own)| own == kind);
+        if any(Kind::Realtime) {
             Kind::Realtime
-        } else if any("-process") {
+        } else if any(Kind::Process) {
             Kind::Process
         } else {
             Kind::Data

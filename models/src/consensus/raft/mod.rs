@@ -90,6 +90,16 @@ pub(crate) const WORDS: Vocabulary = Vocabulary {
     messages: <RaftNode as Node>::MESSAGE_KINDS,
 };
 
+/// Declares the request that each of Raft's replies answers, also for a model that embeds Raft.
+pub(crate) fn with_replies(terminology: Terminology) -> Terminology {
+    terminology
+        .reply("pre-vote reply", "pre-vote")
+        .reply("vote reply", "vote")
+        .reply("append reply", "append")
+        .reply("snapshot reply", "snapshot")
+        .reply("read index reply", "read index")
+}
+
 impl Model for Raft {
     type Node = RaftNode;
     type Invariants = Invariants;
@@ -159,7 +169,7 @@ impl Model for Raft {
     }
 
     fn terminology() -> Terminology {
-        Terminology::new()
+        with_replies(Terminology::new())
             .role("follower", RoleClass::Follower)
             .role("pre-candidate", RoleClass::PreCandidate)
             .role("candidate", RoleClass::Candidate)
@@ -178,11 +188,6 @@ impl Model for Raft {
             .label("timeout now", "TimeoutNow")
             .label("read index", "ReadIndex")
             .label("read index reply", "ReadIndex reply")
-            .reply("pre-vote reply", "pre-vote")
-            .reply("vote reply", "vote")
-            .reply("append reply", "append")
-            .reply("snapshot reply", "snapshot")
-            .reply("read index reply", "read index")
     }
 
     fn inspect(state: NodeState<'_, Self>, out: &mut StateView<'_>) {

@@ -188,7 +188,7 @@ impl Model for TaskQueue {
 
     fn terminology() -> Terminology {
         let raft = raft::Raft::terminology();
-        let own = Terminology::new().embedding(&raft).epoch(EpochName::Term);
+        let own = raft::with_replies(Terminology::new()).embedding(&raft).epoch(EpochName::Term);
         raft.labels().fold(own, |own, (kind, label)| own.label(kind, label))
     }
 

@@ -3,11 +3,18 @@
 use sim_core::policy::custom::decision::Decision;
 use sim_core::policy::custom::settings::CustomPolicy;
 
+use super::platform::manager_name;
 use super::{Edge, Service, Step};
 use crate::interface::capabilities::Parts;
 use crate::services::policy::Layer;
 
 impl Parts for Service {
+    fn managed_by(&self, group: &str) -> Option<&str> {
+        let mut services = self.services.iter();
+        let managed = services.find(|(name, spec)| manager_name(name, spec).as_deref() == Some(group));
+        managed.map(|(name, _)| name.as_str())
+    }
+
     fn warnings(&self) -> Vec<(String, String)> {
         let of_stores = self.stores.iter().filter_map(|(name, store)| {
             let (field, reason) = store.model.doubtful()?;

@@ -57,7 +57,7 @@ pub fn layout_markers(run: &Run<'_>, chart: &Chart) -> Vec<Marker> {
     for (check, witness) in run.witnesses().filter(|(_, witness)| !is_duplicate(&witness.anomaly)) {
         let entries = witness.entries.iter().filter_map(|entry| record.history.entries.get(*entry));
         let at = entries.map(|entry| completion_time(entry).0).max().unwrap_or(end);
-        found.push((at, true, format!("not {check}: {}", witness.anomaly)));
+        found.push((at, true, format!("{check} fails: {}", witness.anomaly)));
     }
     found.sort();
     if found.len() > MARKERS_MAX {

@@ -48,7 +48,6 @@ pub(super) struct Document<'a> {
     epoch: &'static str,
     story: Story,
     steps: Vec<Step>,
-    notes: &'a [String],
     faults: Vec<FaultRow<'a>>,
     fault_lines: &'a [u32],
     /// Time at which all faults heal.
@@ -183,7 +182,6 @@ impl<'a> Document<'a> {
             epoch: roles.epoch().word(),
             steps: steps(run, played.recording, &story.moments),
             story,
-            notes: played.notes,
             faults: faults(record, played.recording, played.fault_lines),
             fault_lines: played.fault_lines,
             heals: Time::ZERO + played.duration,

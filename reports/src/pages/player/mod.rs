@@ -23,8 +23,6 @@ pub use source::{EngineLocation, Source};
 pub struct PlayerData<'a> {
     /// The event-by-event recording of the run.
     pub recording: &'a Recording,
-    /// The scenario author's notes, one per line: what to look for and what to try next.
-    pub notes: &'a [String],
     /// IDs of the scenario's fault entries. A user's changes in the player refer to faults by these IDs.
     pub fault_lines: &'a [u32],
     /// Length of the phase in which faults are injected.

@@ -30,6 +30,8 @@ use sim_core::{
     ProcessorConfig, Ratio, Schedule, SimDuration, Topology,
 };
 
+use crate::format::check_name;
+
 pub use check::CustomCheck;
 pub(crate) use check_class::CheckClass;
 pub(crate) use constructors::DEFAULT_NETWORK;
@@ -390,6 +392,7 @@ pub enum Expect {
     /// One check fails; all others hold.
     Violates {
         /// Name of the failing check, as results print it: `linearizable`.
+        #[serde(deserialize_with = "check_name::read")]
         check: String,
         /// Share of seeds on which it fails: (minimum, maximum).
         share: (Ratio, Ratio),
@@ -413,11 +416,11 @@ impl CheckSpec {
             CheckSpec::MonotonicReads => "monotonic reads".into(),
             CheckSpec::MonotonicWrites => "monotonic writes".into(),
             CheckSpec::WritesFollowReads => "writes follow reads".into(),
-            CheckSpec::Fresh => "fresh".into(),
+            CheckSpec::Fresh => "no stale reads".into(),
             CheckSpec::Converges(_) => "converges".into(),
-            CheckSpec::Agrees(_) => "agrees".into(),
+            CheckSpec::Agrees(_) => "replicas converge".into(),
             CheckSpec::Durable(_) => "durable".into(),
-            CheckSpec::Updates(_) => "updates".into(),
+            CheckSpec::Updates(_) => "no lost updates".into(),
             CheckSpec::Delivery { .. } => "delivery".into(),
             CheckSpec::Consumed { .. } => "consumed".into(),
             CheckSpec::Effects { .. } => "effects".into(),
@@ -437,21 +440,11 @@ impl CheckSpec {
             CheckSpec::Share { from, until, .. } => format!("share {from} to {until}"),
             CheckSpec::Metric(name, ..) => format!("metric {name}"),
             CheckSpec::Count(mark, ..) => format!("count {mark}"),
-            CheckSpec::Steady(_) => "steady".into(),
+            CheckSpec::Steady(_) => "stable leader".into(),
             CheckSpec::Reaches(mark) => format!("reaches {mark}"),
-            CheckSpec::Sometimes(mark) => format!("{}{mark}", CheckSpec::SOMETIMES),
+            CheckSpec::Sometimes(mark) => format!("sometimes {mark}"),
             CheckSpec::Own(custom) => custom.display_name(),
         }
-    }
-
-    /// Prefix of the name of a `Sometimes` check. Results and stored runs identify a check only by its name, so the
-    /// prefix marks its kind.
-    const SOMETIMES: &str = "sometimes ";
-
-    /// Returns the mark that the check with this name waits for, if it is a `Sometimes` check.
-    #[must_use]
-    pub fn sometimes_mark(name: &str) -> Option<&str> {
-        name.strip_prefix(CheckSpec::SOMETIMES)
     }
 }
 
@@ -459,6 +452,12 @@ impl Scenario {
     /// Returns all checks to evaluate: `checks`, then `shows`.
     pub fn all_checks(&self) -> impl Iterator<Item = &CheckSpec> {
         self.checks.iter().chain(&self.shows)
+    }
+
+    /// Returns whether the check with this name needs a verdict in only one run of an exploration.
+    #[must_use]
+    pub fn is_sometimes_check(&self, name: &str) -> bool {
+        self.all_checks().any(|check| matches!(check, CheckSpec::Sometimes(_)) && check.name() == name)
     }
 
     /// Returns all checks to evaluate, each with its path in the file, such as `checks[0]`.

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::types::describe::{Description, Shape};
 use sim_core::{Describe, SimDuration};
 
+use crate::format::check_name;
 use crate::format::homework::{Prediction, Variants};
 use crate::format::schema::Scenario;
 
@@ -125,9 +126,9 @@ pub(crate) struct PuzzleSetting {
 #[serde(deny_unknown_fields)]
 pub(crate) enum RequiredVerdict {
     /// The check with this name fails. Write the name as results print it: `linearizable`.
-    Fails(String),
+    Fails(#[serde(deserialize_with = "check_name::read")] String),
     /// The check with this name passes.
-    Passes(String),
+    Passes(#[serde(deserialize_with = "check_name::read")] String),
 }
 
 /// The changes that solve a puzzle, as a link holds them.

@@ -16,6 +16,7 @@ use sim_core::records::Record;
 use sim_core::records::escape::Escape;
 use sim_core::{Entry, Load, Peer, Target, Time};
 
+use crate::format::check_name;
 use crate::format::schema::Scenario;
 use crate::format::warnings::{Warning, links};
 use crate::runner::verdicts::load_interval;
@@ -109,16 +110,19 @@ pub enum Caveat {
         faults: Vec<usize>,
         #[serde(default, skip_serializing_if = "FaultNames::are_paths")]
         names: FaultNames,
+        #[serde(deserialize_with = "check_name::read_list")]
         checks: Vec<String>,
     },
     /// A check holds for fewer operations than it needs to mean something.
     FewOperations {
+        #[serde(deserialize_with = "check_name::read")]
         check: String,
         operations: u64,
         needed: u64,
     },
     /// A check on the nodes holds, but they have served no client.
     NoSuccess {
+        #[serde(deserialize_with = "check_name::read")]
         check: String,
     },
     /// `Recovers` holds in a scenario without faults.

@@ -9,9 +9,8 @@ use serde::Serialize;
 use super::Recording;
 use super::facts::Facts;
 use super::window::Used;
-use crate::records::Record;
 use crate::records::involved::Involved;
-use crate::records::terminology::{Terminology, conventions};
+use crate::records::terminology::Terminology;
 use crate::types::units::Rate;
 
 /// Metadata that interprets a recording's texts, such as message kinds and log entries.
@@ -81,20 +80,5 @@ impl Annotations {
     #[doc(hidden)]
     pub fn add_rate(&mut self, path: String, rate: Rate) {
         self.rates.push((path, rate.get().to_string()));
-    }
-
-    /// Infers annotations from the recording's texts by naming conventions, for a recording that has none.
-    #[must_use]
-    pub fn conventional(record: &Record, recording: &Recording) -> Annotations {
-        let entries = (0..).zip(&recording.texts).filter_map(|(index, text)| {
-            let (content, term) = conventions::log_entry(text);
-            (term.is_some() || content != text).then(|| (index, Entry { content: content.into(), term }))
-        });
-        Annotations::new(
-            recording,
-            entries.collect(),
-            &Terminology::new(),
-            &Involved::from_violation_text(record),
-        )
     }
 }

@@ -123,12 +123,6 @@ impl Roles {
         Roles { declared: record.role_classes.clone(), epoch }
     }
 
-    /// Creates a `Roles` without declarations. The protocol's name for its epochs is guessed from `roles`, given in
-    /// order of appearance.
-    pub fn conventional<'a>(roles: impl Iterator<Item = &'a str>) -> Roles {
-        Roles { declared: Vec::new(), epoch: conventions::epoch_name(roles) }
-    }
-
     /// Stores a model's role classes and epoch name in a record, except those that the naming conventions would give
     /// anyway. Also stores the phrases of the platform's actions.
     pub fn store(terminology: &Terminology, record: &mut Record) {

@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 
 use scenarios::catalog::{self, GLOSSARY, Item, Kind};
+use scenarios::format::presets::PRESETS;
 use scenarios::format::schema::FILE_SHAPE;
 use serde_json::Value;
 use sim_core::Describe as _;
@@ -33,8 +34,8 @@ pub fn vocabulary() -> String {
     section("Models", ["model", "system"], catalog::list(Kind::Models));
     section("Checks", ["check", "property"], catalog::list(Kind::Checks));
     section("Metrics", ["metric", "content"], catalog::list(Kind::Metrics));
-    let (engine, plans): (Vec<Item>, Vec<Item>) =
-        catalog::list(Kind::Faults).into_iter().partition(|item| Fault::SHAPE.member(&item.name).is_some());
+    let faults = catalog::list(Kind::Faults);
+    let engine = faults.into_iter().filter(|item| Fault::SHAPE.member(&item.name).is_some());
     page += "\n## Faults\n\n| fault | effect | also in | test |\n|---|---|---|---|\n";
     for Item { name, about } in engine {
         let is_this = |alias: &str| Fault::SHAPE.member(alias).is_some_and(|fault| fault.name == name);
@@ -46,8 +47,8 @@ pub fn vocabulary() -> String {
         page += &format!("| `{name}` | {about} | {others} | `{test}` |\n");
     }
     page += "\n## Fault plans\n\n| name | what happens |\n|---|---|\n";
-    for Item { name, about } in plans {
-        page += &format!("| `{name}` | {} |\n", about.trim_start_matches("a plan: "));
+    for plan in PRESETS {
+        page += &format!("| `{}` | {} |\n", plan.name, plan.about);
     }
     page += "\n## Words of the models\n\nFaults, `stop` and checks can name these: `Role(\"leader\")`, `Reaches(\"leader elected\")`.\n\n\
              | model | roles | marks | kinds of messages |\n|---|---|---|---|\n";

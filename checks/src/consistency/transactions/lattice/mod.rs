@@ -16,12 +16,26 @@ use std::fmt;
 use serde::{Serialize, Serializer};
 use thiserror::Error;
 
+use super::order::Kind;
 pub use sets::{AnomalySet, ModelSet};
 use tables::{ALIASES, ANOMALIES, MODELS};
 
 /// An anomaly that a consistency model may forbid, named as in Elle (without the leading colon).
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Anomaly(u8);
+
+/// How the checker finds an anomaly.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Class {
+    /// From reads and writes alone.
+    Sought,
+    /// As a cycle like that of the named anomaly, with an ordering edge of this kind.
+    Ordered(&'static str, Kind),
+    /// As a forbidden cycle that it does not classify.
+    CycleExists,
+    /// Only through an anomaly that implies it, if at all.
+    Unsought,
+}
 
 /// A consistency model, such as `snapshot-isolation`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -43,7 +57,7 @@ impl Anomaly {
     /// [`UnknownName::Anomaly`] if the name is unknown.
     pub fn parse(name: &str) -> Result<Anomaly, UnknownName> {
         let name = name.strip_prefix(':').unwrap_or(name);
-        let found = ANOMALIES.iter().position(|(known, _)| *known == name);
+        let found = ANOMALIES.iter().position(|(known, ..)| *known == name);
         found.map(|i| Anomaly(i as u8)).ok_or_else(|| UnknownName::Anomaly(name.to_string()))
     }
 
@@ -60,22 +74,7 @@ impl Anomaly {
     /// Returns true if the checker is able to detect this anomaly or a special case of it.
     #[must_use]
     pub fn is_detectable(self) -> bool {
-        let sought = |anomaly: Anomaly| {
-            let name = anomaly.name();
-            ["G0", "G1", "G2", "G-single", "G-nonadjacent"].iter().any(|start| name.starts_with(start))
-                || [
-                    "internal",
-                    "lost-update",
-                    "dirty-update",
-                    "incompatible-order",
-                    "duplicate-elements",
-                    "future-read",
-                    "cyclic-versions",
-                    "garbage-read",
-                    "fractured-read",
-                ]
-                .contains(&name)
-        };
+        let sought = |anomaly: Anomaly| matches!(anomaly.class(), Class::Sought | Class::Ordered(..));
         std::iter::once(self).collect::<AnomalySet>().with_implying().iter().any(sought)
     }
 
@@ -83,7 +82,19 @@ impl Anomaly {
     /// it.
     #[must_use]
     pub fn is_cycle_exists(self) -> bool {
-        self.name().ends_with("-cycle-exists")
+        self.class() == Class::CycleExists
+    }
+
+    /// For a cycle with an ordering edge, returns the same cycle without that edge, and the kind of the edge.
+    pub(crate) fn ordering(self) -> Option<(Anomaly, Kind)> {
+        match self.class() {
+            Class::Ordered(plain, kind) => Some((anomaly(plain), kind)),
+            _ => None,
+        }
+    }
+
+    fn class(self) -> Class {
+        ANOMALIES[usize::from(self.0)].1
     }
 }
 

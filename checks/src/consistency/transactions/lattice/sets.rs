@@ -14,7 +14,7 @@ pub struct ModelSet(u128);
 
 /// For each anomaly, all that it implies. The tables hold names, which are slow to resolve.
 static IMPLIED: LazyLock<Vec<u128>> = LazyLock::new(|| {
-    let direct = |i: usize| ANOMALIES[i].1.iter().map(|name| anomaly(name)).collect::<AnomalySet>().0;
+    let direct = |i: usize| ANOMALIES[i].2.iter().map(|name| anomaly(name)).collect::<AnomalySet>().0;
     (0..ANOMALIES.len()).map(|i| closure(1 << i, ANOMALIES.len(), direct)).collect()
 });
 

@@ -93,6 +93,9 @@ pub struct Envoy {
     pub healthy_panic_threshold: Ratio,
     /// `health_checks`: the active health check. Default: none.
     pub health_checks: Option<EnvoyHealthCheck>,
+    /// Whether Squall made this proxy from the `sidecar` of a call.
+    #[serde(skip)]
+    pub(crate) is_sidecar: bool,
 }
 
 /// A value of Envoy's `lb_policy`.
@@ -195,6 +198,7 @@ impl Default for Envoy {
             consecutive_gateway_failure: None,
             healthy_panic_threshold: Ratio::HALF,
             health_checks: None,
+            is_sidecar: false,
         }
     }
 }

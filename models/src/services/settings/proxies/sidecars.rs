@@ -36,6 +36,13 @@ impl Service {
         Cow::Owned(graph)
     }
 
+    /// Returns the names of the proxies that stand for the calls' sidecars.
+    #[must_use]
+    pub fn sidecars(&self) -> Vec<String> {
+        let graph = self.with_sidecars_as_proxies();
+        graph.proxies.iter().filter(|(_, proxy)| is_sidecar(proxy)).map(|(name, _)| name.clone()).collect()
+    }
+
     fn lacks_proxy(&self, call: &Edge) -> bool {
         call.sidecar.is_some()
             && (self.stores.contains_key(&call.to)
@@ -50,7 +57,13 @@ impl Service {
         proxies: &mut IndexMap<String, Proxy>,
     ) {
         let Some(settings) = call.sidecar.as_deref().filter(|_| self.lacks_proxy(call)) else { return };
-        let envoy = Envoy { upstream: call.to.clone(), instances, zones: zones.into(), ..settings.clone() };
+        let envoy = Envoy {
+            upstream: call.to.clone(),
+            instances,
+            zones: zones.into(),
+            is_sidecar: true,
+            ..settings.clone()
+        };
         let has_same_cluster =
             |known: &Proxy| matches!(known, Proxy::Envoy(known) if known.with_route(&envoy) == envoy);
         // A node's name is that of its group and a number, so the group's name must not end in a digit.
@@ -78,7 +91,7 @@ impl Service {
         };
         let refuse = |field: &str, reason: &str| Err((field.into(), reason.into()));
         let proxy = self.services.get(&call.to).and_then(|to| to.proxy.as_deref());
-        let Some(Proxy::Envoy(envoy)) = proxy.filter(|_| call.to.ends_with("-sidecar")) else {
+        let Some(Proxy::Envoy(envoy)) = proxy.filter(|proxy| is_sidecar(proxy)) else {
             return refuse("sidecar", "only a call to a service or a database can have one");
         };
         if !(settings.upstream.is_empty() && settings.instances == 1 && settings.zones.is_empty()) {
@@ -96,6 +109,10 @@ impl Service {
         self.check_proxy(&call.to, &Proxy::Envoy(envoy.with_route(settings)))
             .map_err(|(field, reason)| (format!("sidecar.{field}"), reason))
     }
+}
+
+fn is_sidecar(proxy: &Proxy) -> bool {
+    matches!(proxy, Proxy::Envoy(envoy) if envoy.is_sidecar)
 }
 
 /// Calls `visit` with each call in `steps` that can have a sidecar, at any depth.
