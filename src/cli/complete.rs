@@ -99,13 +99,8 @@ fn value_candidates(
     else {
         return Vec::new();
     };
-    let names: Vec<&str> = match field.of.split_once(": ") {
-        Some((_, variants)) => variants.split(" | ").collect::<Vec<_>>(),
-        None if field.of == "true or false" => vec!["true", "false"],
-        None => Vec::new(),
-    };
     let (kept, last) = values.split_at(values.rfind(',').map_or(0, |comma| comma + 1));
-    let fitting = names.into_iter().filter(|name| name.starts_with(last));
+    let fitting = field.choices.into_iter().filter(|name| name.starts_with(last));
     fitting.map(|name| CompletionCandidate::new(format!("{path}={kept}{name}"))).collect()
 }
 

@@ -23,6 +23,9 @@ pub struct FieldPath {
     /// Description of the field's type, including its unit.
     #[serde(rename = "type")]
     pub of: String,
+    /// The variants of the field's type, or the two truth values.
+    #[serde(skip)]
+    pub choices: Vec<&'static str>,
     /// The field's value in this scenario.
     pub value: String,
     /// The field's default value, or `None` if it is required.
@@ -129,6 +132,7 @@ fn schema_fields(of: Shape, path: &str, inside: &mut Vec<Description>, found: &m
     let listed = |path: String, field: &Member| FieldPath {
         path,
         of: describe_type(field.shape),
+        choices: choices(field.shape),
         value: String::new(),
         default: field.is_optional().then(String::new),
         about: first_sentence(field.text),
@@ -180,6 +184,7 @@ impl Walk<'_> {
         let field = FieldPath {
             path: path.to_string(),
             of: describe_type(of),
+            choices: choices(of),
             value: shortened(&value),
             default: None,
             about: first_sentence(about),
@@ -278,13 +283,22 @@ fn shortened(value: &str) -> String {
     format!("{}…", value.chars().take(VALUE_MAX - 1).collect::<String>())
 }
 
+fn choices(of: Shape) -> Vec<&'static str> {
+    match (of.item(), of.description()) {
+        (Shape::Plain("bool", _), _) => vec!["true", "false"],
+        (_, Some(described)) if described.is_enum => {
+            described.members.iter().map(|member| member.name).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
 /// Describes a type for users, including its units.
 fn describe_type(of: Shape) -> String {
     let text = match (of.item(), of.description()) {
         (Shape::Plain(_, words), _) => words.to_string(),
         (_, Some(described)) if described.is_enum => {
-            let names: Vec<&str> = described.members.iter().map(|member| member.name).collect();
-            format!("{}: {}", described.name, names.join(" | "))
+            format!("{}: {}", described.name, choices(of).join(" | "))
         }
         (Shape::Tuple([]), _) => "value".to_string(),
         (tuple @ Shape::Tuple(_), _) => format!("({tuple})"),
