@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::format::check_name;
 use crate::runner::CheckResult;
 use crate::runner::failure::FailureId;
 
@@ -22,6 +23,7 @@ pub struct FailedCheck {
 /// A [`FailedCheck`] in a run log of any release.
 #[derive(Deserialize)]
 struct StoredCheck {
+    #[serde(deserialize_with = "check_name::read")]
     name: String,
     verdict: String,
     anomaly: Option<String>,

@@ -57,7 +57,8 @@ impl ReplicaSampler {
     /// Creates the sampler for a scenario. It compares replicas only at the end, unless the scenario has a `ReplicasConverge`
     /// check.
     pub(crate) fn of(scenario: &Scenario, end: Time) -> ReplicaSampler {
-        let checks_agreement = scenario.all_checks().any(|check| matches!(check, CheckSpec::ReplicasConverge(_)));
+        let checks_agreement =
+            scenario.all_checks().any(|check| matches!(check, CheckSpec::ReplicasConverge(_)));
         let often = checks_agreement && scenario.model.get().constants().replicated;
         ReplicaSampler {
             is_periodic: often,
