@@ -89,9 +89,9 @@ impl Model for Servers {
     }
 
     fn validate_versions(&self) -> Result<(), ConfigError> {
-        Err((
-            "groups".into(),
-            "sets the versions, with `upgrades` or several groups; remove `cluster.versions`".into(),
+        Err(ConfigError::new(
+            "groups",
+            "sets the versions, with `upgrades` or several groups; remove `cluster.versions`",
         ))
     }
 
@@ -146,9 +146,9 @@ impl Servers {
 impl ClientRules for Servers {
     fn check_clients(&self, _: &Cluster, clients: &[ClientConfig]) -> Result<(), ConfigError> {
         if !clients.is_empty() && !self.has_client() {
-            return Err((
-                "clients".into(),
-                "clients require the model's `client`; add it, or remove them".into(),
+            return Err(ConfigError::new(
+                "clients",
+                "clients require the model's `client`; add it, or remove them",
             ));
         }
         for (index, group) in clients.iter().enumerate() {
@@ -160,12 +160,12 @@ impl ClientRules for Servers {
                     }
                     Some(_) => continue,
                 };
-                return Err((format!("clients[{index}].workload.operations"), reason));
+                return Err(ConfigError::new(format!("clients[{index}].workload.operations"), reason));
             }
             if matches!(self.workload, ServerWorkload::Set | ServerWorkload::Bank) && group.workload.keys > 0
             {
                 let reason = format!("the workload {:?} has one object; use `keys: 0`", self.workload);
-                return Err((format!("clients[{index}].workload.keys"), reason));
+                return Err(ConfigError::new(format!("clients[{index}].workload.keys"), reason));
             }
         }
         Ok(())
