@@ -148,10 +148,9 @@ fn run_check(
         CheckSpec::Durable(after) => {
             verdict::with_detail(durability::check_run(record, *after), "no lost or resurrected writes")
         }
-        CheckSpec::Updates(after) => verdict::with_detail(
-            lost_update::check(named, *after, &Value::Nil),
-            "every acknowledged write is present or superseded",
-        ),
+        CheckSpec::Updates(after) => {
+            verdict::with_detail(lost_update::check(named, *after, &Value::Nil), "no write was lost")
+        }
         CheckSpec::Delivery { after, pipelined, retention, retention_records, compacted } => {
             let age = retention.map(Retention::For);
             let keeps = age.into_iter().chain(retention_records.map(Retention::Newest));
