@@ -29,7 +29,7 @@ use models::interface::Model;
 use scenarios::campaigns::Campaign;
 use scenarios::campaigns::seeds::Seeds;
 use scenarios::campaigns::test_seed::{SEED_VARIABLE, only_seed};
-use scenarios::explore::{Exploration, Explored, SeedRun, explore_with_caveats};
+use scenarios::explore::{Exploration, Explored, SeedRun, explore};
 use scenarios::format::capsule::Capsule;
 use scenarios::format::schema::{Expect, registry};
 use scenarios::format::validated::ValidScenario;
@@ -147,7 +147,7 @@ fn explore_and_assert(loaded: &ValidScenario, seeds: u64, kept: Option<Regressio
     assert!(seeds > 0, "a test requires at least one seed");
     let seeds = only_seed().map_or(1..seeds.saturating_add(1), |seed| seed..seed.saturating_add(1));
     let stop = AtomicBool::new(false);
-    let explored = explore_with_caveats(loaded, &Seeds::all(seeds), &mut Campaign::new(0, &(), &stop));
+    let explored = explore(loaded, &Seeds::all(seeds), &mut Campaign::new(0, &(), &stop));
     let doubts = doubts(loaded, &explored);
     let found = &explored.found;
     let findings = findings(loaded, found);

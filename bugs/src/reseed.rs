@@ -13,7 +13,7 @@ pub(crate) enum LaterReseeds {
     Remove,
 }
 
-/// Gives `entity` the draws of `seed` from the time `from` on. The new reseed is the scenario's last change.
+/// Gives `entity` the draws of `seed` from the time `from` on. The new reseed is the scenario's last intervention.
 pub(crate) fn reseed(
     scenario: &mut Scenario,
     entity: Entity,
@@ -22,13 +22,13 @@ pub(crate) fn reseed(
     later: LaterReseeds,
 ) {
     later.apply(scenario, from);
-    scenario.changes.push(Change::Reseed { entity, from, seed });
+    scenario.interventions.push(Change::Reseed { entity, from, seed });
 }
 
 impl LaterReseeds {
     /// Treats the reseeds at `start` and after it. Alone, this serves a run that gets another seed of its own.
     pub(crate) fn apply(self, scenario: &mut Scenario, start: SimDuration) {
-        scenario.changes.retain_mut(|change| {
+        scenario.interventions.retain_mut(|change| {
             let Change::Reseed { from, seed, .. } = change else { return true };
             match self {
                 _ if *from < start => true,
@@ -59,9 +59,9 @@ mod tests {
         };
         let check = |later, expected: &[(u64, u64)]| {
             let mut scenario = scenarios::resolve::load("solo/restart", &[]).expect("a scenario").scenario;
-            scenario.changes = [(1, 10), (2, 20), (3, 30)].iter().map(at).collect();
+            scenario.interventions = [(1, 10), (2, 20), (3, 30)].iter().map(at).collect();
             reseed(&mut scenario, Entity::All, SimDuration::ms(2), 7, later);
-            assert_eq!(scenario.changes, Vec::from_iter(expected.iter().map(at)));
+            assert_eq!(scenario.interventions, Vec::from_iter(expected.iter().map(at)));
         };
         check(LaterReseeds::Keep, &[(1, 10), (2, 20), (3, 30), (2, 7)]);
         check(LaterReseeds::Shift(5), &[(1, 10), (2, 25), (3, 35), (2, 7)]);

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::AtomicBool;
 
-use bugs::hunt::hunt;
+use bugs::hunt::{HuntOptions, hunt};
 use bugs::shrink::shrink;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::{RunOptions, run};
@@ -32,7 +32,8 @@ fn eventual(set: &[&str]) -> ValidScenario {
 }
 
 fn failed_checks(loaded: &ValidScenario) -> Vec<String> {
-    let found = hunt(loaded, None, 1, &AtomicBool::new(false), &mut |found| found.runs < 96).expect("a hunt");
+    let found = hunt(loaded, HuntOptions::seeded(1), &AtomicBool::new(false), &mut |found| found.runs < 96)
+        .expect("a hunt");
     found.bugs.into_iter().map(|bug| bug.check).collect()
 }
 

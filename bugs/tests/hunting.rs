@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use bugs::hunt::exhaustive::{Search, search};
-use bugs::hunt::{Bug, Changed, Hunt, HuntOptions, ROUND, Strategy, find, hunt, hunt_with};
+use bugs::hunt::{Bug, Changed, Hunt, HuntOptions, ROUND, Strategy, find, hunt};
 use bugs::regressions::{Regressions, failure_of};
 use scenarios::format::capsule::Capsule;
 use scenarios::format::validated::ValidScenario;
@@ -37,12 +37,12 @@ fn light(set: &[&str]) -> ValidScenario {
 fn rounds(loaded: &ValidScenario, by: Option<Strategy>, keeps_settings: bool, rounds: u64) -> Hunt {
     let options = HuntOptions { by, seed: 1, keeps_settings, lists_runs: false };
     let keep_going = &mut |found: &Hunt| found.runs < rounds * ROUND;
-    hunt_with(loaded, options, &AtomicBool::new(false), keep_going).expect("a hunt")
+    hunt(loaded, options, &AtomicBool::new(false), keep_going).expect("a hunt")
 }
 
 fn near(loaded: &ValidScenario, changes: u32) -> Search {
     let until_found = &mut |found: &Hunt| found.bugs.is_empty();
-    search(loaded, 1, changes, &AtomicBool::new(false), until_found).expect("a search")
+    search(loaded, HuntOptions::seeded(1), changes, &AtomicBool::new(false), until_found).expect("a search")
 }
 
 #[test]
@@ -58,7 +58,7 @@ fn a_search_that_is_stopped_is_not_complete() {
     let stop = AtomicBool::new(false);
     // Stop the search once its only shard has started.
     let mut goes_on = |_: &Hunt| !stop.swap(true, Ordering::Relaxed);
-    let found = search(&small(&[]), 1, 1, &stop, &mut goes_on).expect("a search");
+    let found = search(&small(&[]), HuntOptions::seeded(1), 1, &stop, &mut goes_on).expect("a search");
     assert!(!found.is_complete && found.found.runs == 1, "{} runs", found.found.runs);
 }
 
@@ -92,7 +92,13 @@ fn each_strategy_gives_the_same_hunt_again() {
                 rounds += 1;
                 rounds <= 2
             };
-            hunt(&loaded, Some(by), 1, &AtomicBool::new(false), two).expect("a hunt")
+            hunt(
+                &loaded,
+                HuntOptions { by: Some(by), ..HuntOptions::seeded(1) },
+                &AtomicBool::new(false),
+                two,
+            )
+            .expect("a hunt")
         };
         let (first, again) = (once(), once());
         assert_eq!(first.runs, 96);

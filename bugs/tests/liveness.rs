@@ -2,7 +2,7 @@
 
 use std::sync::atomic::AtomicBool;
 
-use bugs::hunt::hunt;
+use bugs::hunt::{HuntOptions, hunt};
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::{RunOptions, run};
 
@@ -27,7 +27,8 @@ fn a_hunt_finds_the_member_that_stays_dead_and_nothing_else() {
         let loaded = ValidScenario::parse("test", MEMBERS, &set).expect("a scenario");
         assert_eq!(run(&loaded, 1, &RunOptions::default()).verdict(), "pass");
         let found =
-            hunt(&loaded, None, 1, &AtomicBool::new(false), &mut |found| found.runs < 96).expect("a hunt");
+            hunt(&loaded, HuntOptions::seeded(1), &AtomicBool::new(false), &mut |found| found.runs < 96)
+                .expect("a hunt");
         assert!(found.unjudged.values().map(|group| group.runs).sum::<u64>() < 10, "{:?}", found.unjudged);
         found.bugs.into_iter().map(|bug| bug.anomaly).collect::<Vec<_>>()
     };

@@ -76,7 +76,9 @@ fn exploration_page() {
         replay: hostile(),
         curves: Vec::new(),
     };
-    check("exploration", |folder| reports::pages::write_studies::write_exploration(&input, folder));
+    check("exploration", |folder| {
+        reports::pages::write_studies::write_exploration(&input, &reports::data::Doubts::NONE, folder)
+    });
 }
 
 #[test]
@@ -95,7 +97,9 @@ fn comparison_page() {
         replay: hostile(),
         phases: Some(PhaseTable { systems: vec![hostile()], phases: vec![hostile()], measures, seeds: 2 }),
     };
-    check("comparison", |folder| reports::pages::write_studies::write_comparison(&input, folder));
+    check("comparison", |folder| {
+        reports::pages::write_studies::write_comparison(&input, &Default::default(), &[], folder)
+    });
 }
 
 #[test]
@@ -121,7 +125,9 @@ fn sweep_page() {
         sensitivity: vec![Sensitivity { metric: hostile(), r_squared: None, parameters }],
         conclusions: vec![hostile()],
     };
-    check("sweep", |folder| reports::pages::write_studies::write_sweep(&input, folder));
+    check("sweep", |folder| {
+        reports::pages::write_studies::write_sweep(&input, &Default::default(), input.table(), folder)
+    });
 }
 
 #[test]

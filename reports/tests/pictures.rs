@@ -224,7 +224,10 @@ fn reports_are_written_whole_and_stale_pictures_go() {
     left.sort();
     assert_eq!(left, [".squall-files", "report.html", "timeline.svg"]);
     let (_, input) = crate::made::explorations().swap_remove(0);
-    assert_eq!(write_exploration(&input, &folder).expect("a writable folder").len(), 2);
+    assert_eq!(
+        write_exploration(&input, &reports::data::Doubts::NONE, &folder).expect("a writable folder").len(),
+        2
+    );
     std::fs::remove_dir_all(&folder).expect("a removable folder");
     let file = folder.with_extension("file");
     std::fs::write(&file, "in the way").expect("a file");

@@ -23,7 +23,7 @@ use std::sync::atomic::AtomicBool;
 
 use scenarios::campaigns::Campaign;
 use scenarios::campaigns::seeds::Seeds;
-use scenarios::explore::explore_with_caveats;
+use scenarios::explore::explore;
 use scenarios::format::input;
 use scenarios::format::validated::ValidScenario;
 use scenarios::resolve::load;
@@ -88,7 +88,7 @@ impl Sim {
         }
         let loaded = self.load(1)?;
         let seeds = Seeds::all(1..count.saturating_add(1));
-        let explored = explore_with_caveats(&loaded, &seeds, &mut Campaign::new(0, &(), &NEVER_STOPS));
+        let explored = explore(&loaded, &seeds, &mut Campaign::new(0, &(), &NEVER_STOPS));
         for finding in crate::findings::findings(&loaded, &explored.found) {
             determinism::confirm(&finding.capsule).map_err(Error::of)?;
         }

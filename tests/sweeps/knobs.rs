@@ -2,7 +2,7 @@
 
 use std::sync::atomic::AtomicBool;
 
-use bugs::hunt::{ROUND, hunt};
+use bugs::hunt::{HuntOptions, ROUND, hunt};
 use devtools::scoreboard::ordinary;
 use scenarios::resolve::load;
 
@@ -15,7 +15,8 @@ fn sound_scenarios_stay_sound_while_a_hunt_varies_their_settings() {
     for loaded in ordinary.chain(of_library.map(|name| load(name, &[]).expect(name))) {
         let name = &loaded.name;
         let found =
-            hunt(&loaded, None, 1, &AtomicBool::new(false), &mut |found| found.runs < ROUND).expect(name);
+            hunt(&loaded, HuntOptions::seeded(1), &AtomicBool::new(false), &mut |found| found.runs < ROUND)
+                .expect(name);
         if let Some(bug) = found.bugs.first() {
             panic!("{name}: {}\n{:#?}", bug.detail, bug.changed(&loaded.scenario));
         }

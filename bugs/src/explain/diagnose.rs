@@ -209,7 +209,7 @@ impl<'a> FailingRun<'a> {
                 .into_iter()
                 .find(|other| fate(&future(entity, decided.open, *other)) == TrialResult::Gone)?;
             let changed = ValidScenario::bare(future(entity, decided.open, other));
-            let change = changed.scenario.changes.last()?.clone();
+            let change = changed.scenario.interventions.last()?.clone();
             Some(NearestPass { parting: first_divergence(loaded, &changed, &change, seed, proven), change })
         });
         let lines = fault_lines(judge, scenario, &story.lines, &fate);

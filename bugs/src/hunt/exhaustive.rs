@@ -49,21 +49,9 @@ enum Perturbation {
     Restart(usize, Time, String),
 }
 
-/// Tries every run that differs from the run of `seed` by at most `lines` message faults or restarts. Stops early if
+/// Tries every run that differs from the run of the options' seed by at most `lines` message faults or restarts. Stops early if
 /// `keep_going` returns false.
 pub fn search(
-    loaded: &ValidScenario,
-    seed: u64,
-    lines: u32,
-    stop: &AtomicBool,
-    keep_going: &mut dyn FnMut(&Hunt) -> bool,
-) -> Result<Search, String> {
-    let options = HuntOptions { by: None, seed, keeps_settings: false, lists_runs: false };
-    search_with(loaded, options, lines, stop, keep_going)
-}
-
-/// Like [`search`], with the options `seed` and `lists_runs`.
-pub fn search_with(
     loaded: &ValidScenario,
     options: HuntOptions,
     lines: u32,

@@ -170,6 +170,12 @@ pub struct HuntOptions {
 }
 
 impl HuntOptions {
+    /// Returns the options of a hunt that mixes all strategies and varies the settings.
+    #[must_use]
+    pub fn seeded(seed: u64) -> HuntOptions {
+        HuntOptions { by: None, seed, keeps_settings: false, lists_runs: false }
+    }
+
     /// Names both sets of flags for a message, if they differ in more than the seed.
     #[must_use]
     pub fn difference(&self, other: &HuntOptions) -> Option<String> {
@@ -184,23 +190,11 @@ impl HuntOptions {
     }
 }
 
-/// Hunts for failures, calling `keep_going` between rounds of runs until it returns false. Uses `by`, or a mix of
-/// all strategies if `None`.
+/// Hunts for failures, calling `keep_going` between rounds of runs until it returns false.
 ///
 /// The scenario's faults stay in every run. Only the liveness checks and those that must hold under any faults are
 /// evaluated. Runs have less load and other settings than the scenario, except for the settings that its overrides address.
 pub fn hunt(
-    loaded: &ValidScenario,
-    by: Option<Strategy>,
-    seed: u64,
-    stop: &AtomicBool,
-    keep_going: &mut dyn FnMut(&Hunt) -> bool,
-) -> Result<Hunt, String> {
-    hunt_with(loaded, HuntOptions { by, seed, keeps_settings: false, lists_runs: false }, stop, keep_going)
-}
-
-/// Like [`hunt`], with all options.
-pub fn hunt_with(
     loaded: &ValidScenario,
     options: HuntOptions,
     stop: &AtomicBool,

@@ -127,7 +127,7 @@ mod tests {
     use scenarios::campaigns::seeds::SeedShard;
 
     use super::{Hunt, ROUND, seeds_of};
-    use crate::hunt::hunt;
+    use crate::hunt::{HuntOptions, hunt};
 
     #[test]
     fn parts_have_seeds_of_their_own() {
@@ -143,7 +143,9 @@ mod tests {
             scenarios::resolve::load("quorum/r1w1-stale", &["run.duration=2s".into()]).expect("a scenario");
         let round = |seed| {
             let found =
-                hunt(&loaded, None, seed, &AtomicBool::new(false), &mut |found: &Hunt| found.runs < ROUND);
+                hunt(&loaded, HuntOptions::seeded(seed), &AtomicBool::new(false), &mut |found: &Hunt| {
+                    found.runs < ROUND
+                });
             let text = serde_json::to_string(&found.expect("a hunt")).expect("text");
             serde_json::from_str::<Hunt>(&text).expect("a hunt")
         };

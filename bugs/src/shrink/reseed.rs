@@ -9,7 +9,7 @@ use scenarios::runner::parallel::par_find_first;
 use sim_core::SimDuration;
 
 use super::found::{Found, effort};
-use crate::hunt::{Bug, Hunt, HuntOptions, ROUND, hunt_with, judges};
+use crate::hunt::{Bug, Hunt, HuntOptions, ROUND, hunt, judges};
 
 /// Number of seeds to try per smaller cluster size. Changing the node count changes the random draws anyway.
 const SEEDS_PER_SIZE: u64 = 24;
@@ -48,9 +48,9 @@ pub(super) fn rehunt(judge: &FailureOracle<'_>, start: &Found, seed: u64, effort
     let is_it = |bug: &&Bug| bug.id().is_same(&judge.target, judge.strictness);
     let mut goes_on = |hunt: &Hunt| hunt.runs < runs_max && !hunt.bugs.iter().any(|bug| is_it(&bug));
     let options = HuntOptions { by: None, seed, keeps_settings: true, lists_runs: false };
-    let hunt = hunt_with(&bare, options, judge.stop, &mut goes_on).ok()?;
-    judge.runs.fetch_add(hunt.runs, Ordering::Relaxed);
-    let capsule = &hunt.bugs.iter().find(is_it)?.capsule;
+    let found = hunt(&bare, options, judge.stop, &mut goes_on).ok()?;
+    judge.runs.fetch_add(found.runs, Ordering::Relaxed);
+    let capsule = &found.bugs.iter().find(is_it)?.capsule;
     let expect = start.scenario.expect.clone();
     Found::of(judge, Scenario { expect, ..capsule.loaded.scenario.clone() }, capsule.seed)
 }

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::AtomicBool;
 
-use bugs::hunt::{Hunt, hunt};
+use bugs::hunt::{Hunt, HuntOptions, hunt};
 use bugs::regressions::Regressions;
 use bugs::regressions::failure_of;
 use models::interface::{Cluster, Knob, Model};
@@ -65,7 +65,7 @@ fn hunted(declares: &str, set: &[&str]) -> Result<(ValidScenario, Hunt), String>
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();
     let loaded =
         ValidScenario::parse("window", &text(declares), &set).unwrap_or_else(|reason| panic!("{reason}"));
-    let found = hunt(&loaded, None, 1, &AtomicBool::new(false), &mut |found| found.runs < 96)?;
+    let found = hunt(&loaded, HuntOptions::seeded(1), &AtomicBool::new(false), &mut |found| found.runs < 96)?;
     Ok((loaded, found))
 }
 

@@ -150,7 +150,7 @@ pub fn run(mut config: Config) -> Record {
     let mut world: World<AnyNode> = World::create(config.with_groups(groups)).expect("a sound configuration");
     let _ = world.run_erased(
         end,
-        Some(&mut *models::interface::runnable::Runnable::erased_invariants(raft, &cluster)),
+        Some(&mut *models::interface::runnable::Runnable::erased_invariants(&raft, &cluster)),
     );
     world.into_record()
 }

@@ -82,7 +82,7 @@ fn report(run: &Run<'_>, pictures: &[Picture]) -> Markup {
     }
 }
 
-pub(crate) fn exploration_page_with(
+pub(crate) fn exploration_page(
     input: &Distributions,
     doubts: &Doubts,
     pictures: &[&str],

@@ -25,7 +25,7 @@ use crate::draw::paint::to_dark_theme;
 use crate::draw::sheets::{Paging, numbered, overview};
 use crate::draw::text::count;
 use crate::pages::atomic_write::{PAGE, ReportError, make_folder, remove_stale, write_file};
-use crate::pages::run::{Picture, exploration_page_with};
+use crate::pages::run::{Picture, exploration_page};
 use crate::pages::study::{CampaignReport, campaign_page, write_campaign};
 use crate::pages::table::Table;
 
@@ -121,12 +121,7 @@ fn write_page(page: &str, charts: Vec<PathBuf>, folder: &Path) -> Result<Vec<Pat
 ///
 /// # Errors
 /// Fails if a file cannot be written. Each file is written atomically.
-pub fn write_exploration(input: &Distributions, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
-    write_exploration_with(input, &Doubts::NONE, folder)
-}
-
-/// Like [`write_exploration`], with the reasons for doubt.
-pub fn write_exploration_with(
+pub fn write_exploration(
     input: &Distributions,
     doubts: &Doubts,
     folder: &Path,
@@ -141,24 +136,16 @@ pub fn write_exploration_with(
         folder,
     )?;
     let svgs: Vec<&str> = pictures.iter().map(|(_, svg)| svg.as_str()).collect();
-    let page = exploration_page_with(input, doubts, &svgs[..open], &svgs[open..]);
+    let page = exploration_page(input, doubts, &svgs[..open], &svgs[open..]);
     write_page(&page, paths, folder)
 }
 
-/// Writes a comparison's `report.html`, `effect.svg` and `candidates.svg`. Creates `folder` if needed. Returns the
-/// paths, `report.html` first.
+/// Writes a comparison's `report.html`, `effect.svg`, `candidates.svg`, `curve.svg` and `courses.svg`. Creates
+/// `folder` if needed. Returns the paths, `report.html` first.
 ///
 /// # Errors
 /// Fails if a file cannot be written. Each file is written atomically.
-pub fn write_comparison(input: &Comparison, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
-    write_comparison_with(input, &Curves::default(), &[], folder)
-}
-
-/// Like [`write_comparison`], with `curve.svg` and `courses.svg`.
-///
-/// # Errors
-/// See [`write_comparison`].
-pub fn write_comparison_with(
+pub fn write_comparison(
     input: &Comparison,
     over_settings: &Curves,
     runs: &[Courses],
@@ -207,20 +194,12 @@ pub fn write_comparison_slides(input: &Comparison, folder: &Path) -> Result<usiz
     Ok(table.measures.len())
 }
 
-/// Writes a sweep's `report.html` and, where there is data for them, `heatmap.svg`, `pareto.svg` and `sensitivity.svg`.
-/// Creates `folder` if needed. Returns the paths, `report.html` first.
+/// Writes a sweep's `report.html` and, where there is data for them, `curve.svg`, `heatmap.svg`, `pareto.svg` and
+/// `sensitivity.svg`. Creates `folder` if needed. Returns the paths, `report.html` first.
 ///
 /// # Errors
 /// Fails if a file cannot be written. Each file is written atomically.
-pub fn write_sweep(input: &Sweep, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
-    write_sweep_with(input, &Curves::default(), input.table(), folder)
-}
-
-/// Like [`write_sweep`], with `curve.svg` and another table of points.
-///
-/// # Errors
-/// See [`write_sweep`].
-pub fn write_sweep_with(
+pub fn write_sweep(
     input: &Sweep,
     over_settings: &Curves,
     points: Table,

@@ -387,13 +387,7 @@ impl Explored {
 
 /// Runs a scenario once per seed. If the campaign is interrupted, returns the runs finished so far.
 #[must_use]
-pub fn explore(loaded: &ValidScenario, seeds: &Seeds, campaign: &mut Campaign) -> Exploration {
-    explore_with_caveats(loaded, seeds, campaign).found
-}
-
-/// Like [`explore`], with the caveats of the runs.
-#[must_use]
-pub fn explore_with_caveats(loaded: &ValidScenario, seeds: &Seeds, campaign: &mut Campaign) -> Explored {
+pub fn explore(loaded: &ValidScenario, seeds: &Seeds, campaign: &mut Campaign) -> Explored {
     let runs = campaign.run_all::<LoggedRun>(&[(0, loaded)], seeds);
     let stopped = (runs.len() as u64) < seeds.count();
     Explored::of(loaded, runs, stopped)
@@ -438,7 +432,7 @@ mod tests {
     fn one_thread_and_three_give_the_same_bytes() {
         let loaded = load("solo/restart", &[]).expect("a scenario");
         let text = |jobs| {
-            let found = explore(&loaded, &Seeds::all(1..9), &mut Campaign::new(jobs, &(), &GO));
+            let found = explore(&loaded, &Seeds::all(1..9), &mut Campaign::new(jobs, &(), &GO)).found;
             serde_json::to_string(&found.to_json()).expect("JSON")
         };
         assert_eq!(text(1), text(3));
@@ -478,7 +472,7 @@ mod tests {
         }
         let loaded = load("solo/restart", &[]).expect("a scenario");
         let after = After(AtomicBool::new(false), AtomicU64::new(0));
-        let found = explore(&loaded, &Seeds::all(1..u64::MAX), &mut Campaign::new(1, &after, &after.0));
+        let found = explore(&loaded, &Seeds::all(1..u64::MAX), &mut Campaign::new(1, &after, &after.0)).found;
         assert!(found.stopped);
         assert_eq!(found.runs.iter().map(|run| run.seed).collect::<Vec<_>>(), [1, 2]);
     }

@@ -13,8 +13,6 @@ use sim_core::Describe as _;
 use crate::format::schema::{ModelSpec, Scenario, registry};
 use crate::format::validated::erased;
 use crate::runner::failure::oracle::validation_error;
-use crate::runner::failure_predicate::validation_error;
-use crate::syntax::{Diagnostic, Document, path_steps, standard_path, standard_text};
 use crate::syntax::{Diagnostic, Document, path_steps, without_aliases};
 
 /// The prefix of the paths of a model's settings.
@@ -239,7 +237,7 @@ fn full_path(model: &str, path: &str) -> &'static str {
     interned(format!("{MODEL}{model}.{path}"))
 }
 
-/// Stores a path once and for good, because the released `Changed` holds a `&'static str`.
+/// Stores a path once and for good. A model has few, and every run of a hunt copies those that it has changed.
 pub fn interned(path: String) -> &'static str {
     static PATHS: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
     let mut paths = PATHS.lock().unwrap_or_else(PoisonError::into_inner);

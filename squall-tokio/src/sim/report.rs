@@ -72,7 +72,7 @@ pub(super) fn hunt(test: Test) -> Result<(), String> {
     let loaded = load(&patient, duration)?;
     let goes_on = &mut |found: &hunt::Hunt| found.runs < patient.seeds && found.bugs.is_empty();
     let seed = only_seed().unwrap_or(1);
-    let found = hunt::hunt(&loaded, None, seed, &NEVER, goes_on)?;
+    let found = hunt::hunt(&loaded, hunt::HuntOptions::seeded(seed), &NEVER, goes_on)?;
     if let Some(bug) = found.bugs.first() {
         let report = explain(&patient, &bug.capsule.loaded, bug.capsule.seed)?;
         return Err(format!(

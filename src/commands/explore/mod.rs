@@ -10,7 +10,7 @@ use clap::{Args, ValueHint};
 use scenarios::campaigns::folder::Folder;
 use scenarios::campaigns::log::RUNS;
 use scenarios::campaigns::seeds::{SeedShard, Seeds};
-use scenarios::explore::{Exploration, Explored, explore_with_caveats};
+use scenarios::explore::{Exploration, Explored};
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::replay::command;
 
@@ -70,7 +70,7 @@ pub fn explore(args: &ExploreArgs) -> Result<ExitCode, CliError> {
     let meter = ProgressMeter::new("runs");
     let runner = (args.jobs, &meter, stopping);
     let mut campaign = campaign::open(folder.as_ref(), RUNS, runner, |hash| hash == loaded.hash)?;
-    let mut result = meter.follow(|| explore_with_caveats(&loaded, &seeds, &mut campaign));
+    let mut result = meter.follow(|| scenarios::explore::explore(&loaded, &seeds, &mut campaign));
     if let Some(code) = determinism_guard::confirm_exploration(&loaded, &result.found) {
         return Ok(code);
     }

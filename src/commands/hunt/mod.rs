@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use bugs::hunt::exhaustive::{self, Search};
 use bugs::hunt::shard::{HUNTS, seeds_of};
-use bugs::hunt::{Bug, Hunt, HuntOptions, Strategy, hunt_with};
+use bugs::hunt::{Bug, Hunt, HuntOptions, Strategy, hunt};
 use bugs::regressions::{Failing, Regressions, Review};
 use clap::builder::PossibleValue;
 use clap::{Args, ValueEnum, ValueHint};
@@ -169,15 +169,16 @@ pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
         }
         budget.allows_more(found) && findings.nondeterminism.is_none() && !is_enough(found)
     };
-    let (found, extent) = match args.exhaustive {
-        None => hunt_with(&loaded, args.options(seed), stop, &mut keep_going)
-            .map(|found| (found, SearchScope::Sample)),
-        Some(changes) => exhaustive::search_with(&loaded, args.options(seed), changes, stop, &mut keep_going)
-            .map(|Search { found, orders, is_complete, never_restarted }| {
-                (found, SearchScope::Near { changes, orders, is_complete, never_restarted })
-            }),
-    }
-    .map_err(cli_error)?;
+    let (found, extent) =
+        match args.exhaustive {
+            None => hunt(&loaded, args.options(seed), stop, &mut keep_going)
+                .map(|found| (found, SearchScope::Sample)),
+            Some(changes) => exhaustive::search(&loaded, args.options(seed), changes, stop, &mut keep_going)
+                .map(|Search { found, orders, is_complete, never_restarted }| {
+                    (found, SearchScope::Near { changes, orders, is_complete, never_restarted })
+                }),
+        }
+        .map_err(cli_error)?;
     findings.update(&found.bugs);
     drop(waiting);
     if let Some(code) = findings.nondeterminism {
@@ -337,8 +338,7 @@ fn shard(
     } else {
         let _waiting = signals::waiting();
         let mut budget = Budget::start(args, Some(seeds.end - seeds.start));
-        let found =
-            hunt_with(loaded, options, stop, &mut |found| budget.allows_more(found)).map_err(cli_error)?;
+        let found = hunt(loaded, options, stop, &mut |found| budget.allows_more(found)).map_err(cli_error)?;
         if stop.load(Ordering::Relaxed) {
             say!("squall: stopped early; the same command repeats this shard");
             return Ok(ExitCode::FAILURE);

@@ -276,8 +276,7 @@ fn run_seeds(
     let stop = on_ctrl_c()?;
     let mut campaign = campaign::open(None, RUNS, (wishes.jobs, &meter, stop), |_| true)?;
     let seeds = Seeds::of(SeedShard::WHOLE, from, from..until);
-    let mut explored =
-        meter.follow(|| scenarios::explore::explore_with_caveats(loaded, &seeds, &mut campaign));
+    let mut explored = meter.follow(|| scenarios::explore::explore(loaded, &seeds, &mut campaign));
     explored.look_behind(loaded, wishes.jobs, stop);
     let result = &explored.found;
     let found = findings(loaded, result);

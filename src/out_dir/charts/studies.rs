@@ -70,8 +70,7 @@ pub fn write_exploration(loaded: &ValidScenario, explored: &Explored, dir: &Path
             as u64,
         sentences: paragraphs(&explored.caveats).chain(limit).collect(),
     };
-    write_studies::write_exploration_with(&distributions, &doubts, dir)
-        .context("cannot write the pictures")?;
+    write_studies::write_exploration(&distributions, &doubts, dir).context("cannot write the pictures")?;
     Ok(())
 }
 
@@ -119,7 +118,7 @@ pub fn write_comparison(
         replay: found.command.clone(),
         phases,
     };
-    write_studies::write_comparison_with(&input, &findings.curves, &courses(review), dir)
+    write_studies::write_comparison(&input, &findings.curves, &courses(review), dir)
         .context("cannot write the pictures")?;
     if slides {
         let written = write_studies::write_comparison_slides(&input, &dir.join(crate::out_dir::SLIDES))
@@ -224,8 +223,7 @@ pub fn write_sweep(findings: &sweep::Findings, dir: &Path) -> Result<(), CliErro
         metrics: metrics.to_vec(),
     };
     let table = points::table(findings, &points::order(findings));
-    write_studies::write_sweep_with(&input, &findings.curves, table, dir)
-        .context("cannot write the pictures")?;
+    write_studies::write_sweep(&input, &findings.curves, table, dir).context("cannot write the pictures")?;
     Ok(())
 }
 

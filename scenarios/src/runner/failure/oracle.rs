@@ -9,7 +9,6 @@ use sim_core::records::Record;
 
 use super::{FailureId, Strictness};
 use crate::format::check_name;
-use crate::format::escape::shortened;
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::format::validated::ValidScenario;
 use crate::format::world_config;

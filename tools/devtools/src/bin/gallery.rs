@@ -123,7 +123,11 @@ fn main() {
         reports::pages::write_reports::write_run(&run, &folder.join(name)).expect("a folder to write to");
     }
     for (name, input) in made::explorations() {
-        reports::pages::write_studies::write_exploration(&input, &folder.join(name))
-            .expect("a folder to write to");
+        reports::pages::write_studies::write_exploration(
+            &input,
+            &reports::data::Doubts::NONE,
+            &folder.join(name),
+        )
+        .expect("a folder to write to");
     }
 }

@@ -17,7 +17,7 @@ pub(crate) mod node;
 use std::sync::Arc;
 
 use sim_core::records::progress::{Gap, Topic};
-use sim_core::{Call, ConfigError, NetworkConfig, NodeGroup, Peer, SimDuration, Terminology};
+use sim_core::{Call, ConfigError, NodeGroup, Peer, SimDuration, Terminology};
 
 use crate::interface::capabilities::Probes;
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
