@@ -41,7 +41,7 @@ pub(super) fn vary_environment(scenario: &mut Scenario, knobs: &Knobs, fixed: &F
     if rng.chance(0.3) && !knobs.declares_nodes() && !fixed.has(NODES) {
         let mut smaller = scenario.cluster.machines();
         smaller.nodes = smaller.nodes.min(3 + rng.below(3) as u32);
-        if scenario.model.get().validate(&smaller).is_ok() {
+        if scenario.model.get().check_settings(&smaller).is_ok() {
             scenario.cluster.nodes = smaller.nodes;
         }
     }

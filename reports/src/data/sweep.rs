@@ -62,7 +62,7 @@ pub struct Sensitivity {
 }
 
 impl Sweep {
-    pub(crate) fn table(&self) -> Table {
+    pub fn table(&self) -> Table {
         let row = |(index, point): (usize, &Point)| {
             let mut cells = vec![point.label.clone(), point.worlds.to_string()];
             for (name, (mean, ci95)) in self.metrics.iter().zip(&point.means) {
