@@ -5,6 +5,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use sim_core::nodes::Effect;
+use sim_core::nodes::hooks::NodeHooks;
 use sim_core::types::vocabulary::ANY_KIND;
 use sim_core::{Context, Peer, Request, SimDuration, SyncId, SyncResult};
 use transport::Packet;
@@ -192,7 +193,12 @@ impl<S: Service> sim_core::Node for Host<S> {
     type Timer = ();
 
     const MESSAGE_KINDS: &'static [&'static str] = &[ANY_KIND];
-    const HAS_MACHINE: bool = true;
+    const HOOKS: NodeHooks<Self> = NodeHooks {
+        has_machine: true,
+        on_delegated_fault: Self::on_delegated_fault,
+        lasting_nodes: Self::lasting_nodes,
+        ..NodeHooks::NONE
+    };
 
     fn boot(Setup { service, directory, unhosted, .. }: &Setup<S>, ctx: Ctx<'_, '_, S>) -> Host<S> {
         let (me, now) = ((ctx.me(), ctx.life()), ctx.now().0);
@@ -274,11 +280,6 @@ impl<S: Service> sim_core::Node for Host<S> {
         self.settle(true, ctx);
     }
 
-    fn on_delegated_fault(&mut self) -> Option<()> {
-        (self.armed, self.due.next_step) = (self.now, self.now);
-        Some(())
-    }
-
     fn on_stop(&mut self, ctx: Ctx<'_, '_, S>) -> Option<SimDuration> {
         let grace = self.process.kernel.lock().stop.begin(&mut self.output.woken);
         if grace.is_none() {
@@ -287,10 +288,6 @@ impl<S: Service> sim_core::Node for Host<S> {
         self.is_stopping = true;
         self.settle(false, ctx);
         Some(SimDuration(grace.map_or(0, nanoseconds).min(u64::MAX / 4)))
-    }
-
-    fn lasting_nodes(setup: &Setup<S>) -> u32 {
-        setup.lasting_nodes
     }
 
     fn resets(&self, send: &mut dyn FnMut(Peer, Wire<S>)) {
@@ -329,6 +326,17 @@ impl<S: Service> sim_core::Node for Host<S> {
 
     fn message_kind(wire: &Wire<S>) -> &'static str {
         wire.kind()
+    }
+}
+
+impl<S: Service> Host<S> {
+    fn on_delegated_fault(&mut self) -> Option<()> {
+        (self.armed, self.due.next_step) = (self.now, self.now);
+        Some(())
+    }
+
+    fn lasting_nodes(setup: &Setup<S>) -> u32 {
+        setup.lasting_nodes
     }
 }
 

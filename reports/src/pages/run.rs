@@ -162,11 +162,6 @@ pub(crate) fn figures<'a>(pictures: impl IntoIterator<Item = &'a Picture>, narro
 /// Embeds a chart and its larger-text variant for narrow screens. Both are finished SVG from a canvas.
 fn figure(wide: &str, narrow: Option<&str>) -> Markup {
     let Some(narrow) = narrow else { return html! { figure { (PreEscaped(wide)) } } };
-    // IDs must be unique in a page, so `timeline-title` becomes `timeline-narrow-title`.
-    let named = narrow.split_once("aria-labelledby=\"").and_then(|(_, rest)| rest.split_once("-title"));
-    let narrow = named.map_or_else(String::new, |(stem, _)| {
-        narrow.replace(&format!("{stem}-"), &format!("{stem}-narrow-"))
-    });
     html! { figure { div.wide { (PreEscaped(wide)) } div.narrow { (PreEscaped(narrow)) } } }
 }
 

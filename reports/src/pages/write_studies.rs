@@ -154,7 +154,7 @@ pub fn write_comparison(
     let mut charts = vec![
         Chart::of_curves(over_settings),
         Chart {
-            narrow: input.phases.as_ref().map(slide),
+            narrow: input.phases.as_ref().map(phases::narrow),
             ..Chart::new("phases", input.phases.iter().flat_map(phases::sheets).collect())
         },
         Chart::new("effect", effect::sheets(input, Paging::Slides)),

@@ -290,7 +290,7 @@ impl Requirements {
             }
         }
         match Sites::of(self).topology().map(|topology| topology.validate()) {
-            Some(Err(reason)) => fail("rtt", reason.strip_prefix("rtt: ").unwrap_or(&reason).to_string()),
+            Some(Err(reason)) => fail("rtt", reason),
             _ => Ok(()),
         }
     }

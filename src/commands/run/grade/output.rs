@@ -14,7 +14,7 @@ const SHORT_COLUMNS: usize = 7;
 
 /// Returns an error's message without the excerpt that follows it.
 pub fn first_line(error: &str) -> String {
-    let line = error.lines().next().unwrap_or_default().trim_start_matches("error: ");
+    let line = error.lines().next().unwrap_or_default();
     format!("Cannot run: {}.", files::shortened(line.trim_end_matches('.'), 200))
 }
 

@@ -105,6 +105,17 @@ pub fn record(sh: &Shell, squall: &Path) -> Result<()> {
     Ok(sh.write_file(RECORD, serde_json::to_string_pretty(&Library { lists, verdicts })?)?)
 }
 
+/// Returns today's name of a check in a release's result. The changelog lists each.
+fn current_name(check: &str) -> &str {
+    match check {
+        "fresh" => "no stale reads",
+        "agrees" => "replicas converge",
+        "updates" => "no lost updates",
+        "steady" => "stable leader",
+        other => other,
+    }
+}
+
 fn compare(old: &Run, new: &Run) -> Vec<String> {
     let mut values = vec![
         ("exit", old.exit.to_string(), new.exit.to_string()),
@@ -112,7 +123,11 @@ fn compare(old: &Run, new: &Run) -> Vec<String> {
         ("as_expected", old.as_expected.to_string(), new.as_expected.to_string()),
     ];
     for (check, verdict) in &old.checks {
-        values.push((check, verdict.clone(), new.checks.get(check).map_or("gone", String::as_str).into()));
+        values.push((
+            check,
+            verdict.clone(),
+            new.checks.get(current_name(check)).map_or("gone", String::as_str).into(),
+        ));
     }
     values.retain(|(_, old, new)| old != new);
     let mut differences: Vec<String> =
