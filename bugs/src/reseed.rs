@@ -2,10 +2,13 @@
 
 use scenarios::format::schema::Scenario;
 use sim_core::SimDuration;
-use sim_core::faults::intervention::{Change, Entity};
+use sim_core::faults::intervention::Change;
+#[cfg(feature = "search")]
+use sim_core::faults::intervention::Entity;
 
 /// The treatment of the reseeds that a scenario already has, from some time on. Each would restore its own draws.
 #[derive(Clone, Copy, Debug)]
+#[cfg_attr(not(feature = "search"), expect(dead_code, reason = "regression runs only shift"))]
 pub(crate) enum LaterReseeds {
     Keep,
     /// Adds this number to their seeds.
@@ -14,6 +17,7 @@ pub(crate) enum LaterReseeds {
 }
 
 /// Gives `entity` the draws of `seed` from the time `from` on. The new reseed is the scenario's last intervention.
+#[cfg(feature = "search")]
 pub(crate) fn reseed(
     scenario: &mut Scenario,
     entity: Entity,

@@ -7,6 +7,11 @@
 //!
 //! The feature `pictures` (on by default) compiles the charts. The player's WebAssembly engine is built without it.
 
+#![cfg_attr(
+    not(feature = "pictures"),
+    allow(dead_code, reason = "the charts use the rest of the data and the drawing")
+)]
+
 #[cfg(feature = "pictures")]
 pub mod charts;
 pub mod data;

@@ -39,7 +39,6 @@ use scenarios::format::check_name;
 use scenarios::format::schema::{CheckSpec, Expect, Scenario};
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::failure::FailureId;
-use scenarios::runner::panics;
 use scenarios::runner::parallel::par_map;
 use serde::{Deserialize, Serialize};
 
@@ -56,7 +55,7 @@ pub const ROUND: u64 = 48;
 /// A distinct failure that a hunt found in one or more runs.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Bug {
-    /// The check that fails, or [`panics::CHECK`].
+    /// The check that fails, or `panic`.
     #[serde(deserialize_with = "check_name::read")]
     pub check: String,
     /// The kind of violation, or the source line of the panic.
@@ -266,15 +265,6 @@ fn with_checks(loaded: &ValidScenario, is_judged: fn(&CheckSpec) -> bool) -> Res
 #[must_use]
 pub fn is_hunted(check: &CheckSpec) -> bool {
     check.holds_under_any_faults() || check.is_liveness()
-}
-
-/// Returns whether the named check must hold under any faults. That includes the absence of panics.
-#[must_use]
-pub fn judges(loaded: &ValidScenario, check: &str) -> bool {
-    let is_safety = |spec: &CheckSpec| spec.name() == check && spec.holds_under_any_faults();
-    let is_of_program =
-        check == models::interface::external::CHECK && loaded.scenario.model.external().is_some();
-    check == panics::CHECK || is_of_program || loaded.scenario.checks.iter().any(is_safety)
 }
 
 impl Bug {

@@ -23,7 +23,7 @@ use scenarios::runner::failure::{FailureId, Strictness};
 use scenarios::runner::knobs::Knobs;
 use scenarios::runner::{CheckResult, Outcome, attempt, panics};
 
-use crate::hunt::judges;
+use crate::safety::judges;
 pub use nearby::{Recheck, confirm_pass, failing_nearby, failure_of, recheck};
 
 /// File extension of regression files.

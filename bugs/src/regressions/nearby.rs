@@ -18,7 +18,7 @@ use scenarios::runner::{CheckResult, Outcome, attempt, panics};
 
 use super::Failure;
 use super::variants::{reseeded, variant};
-use crate::hunt::judges;
+use crate::safety::judges;
 
 /// Minimum and maximum number of nearby runs.
 const RUNS: (u64, u64) = (16, 2_000);

@@ -9,7 +9,8 @@ use scenarios::runner::parallel::par_find_first;
 use sim_core::SimDuration;
 
 use super::found::{Found, effort};
-use crate::hunt::{Bug, Hunt, HuntOptions, ROUND, hunt, judges};
+use crate::hunt::{Bug, Hunt, HuntOptions, ROUND, hunt};
+use crate::safety::judges;
 
 /// Number of seeds to try per smaller cluster size. Changing the node count changes the random draws anyway.
 const SEEDS_PER_SIZE: u64 = 24;

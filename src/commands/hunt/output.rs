@@ -2,8 +2,9 @@
 
 use std::fmt::Write as _;
 
-use bugs::hunt::{Bug, Cause, Changed, Hunt, Unjudged, is_hunted, judges};
+use bugs::hunt::{Bug, Cause, Changed, Hunt, Unjudged, is_hunted};
 use bugs::regressions::Failing;
+use bugs::safety::judges;
 use indexmap::IndexSet;
 use scenarios::format::build_id::program;
 use scenarios::format::escape::file_argument;

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use bugs::explain::Budget;
-use bugs::hunt::judges;
+use bugs::safety::judges;
 use checks::verdict::Verdict;
 use clap::ValueEnum as _;
 use models::interface::external;

@@ -4,8 +4,9 @@
 use std::cell::LazyCell;
 use std::fmt;
 
-use bugs::hunt::{Bug, Strategy, find, judges};
+use bugs::hunt::{Bug, Strategy, find};
 use bugs::regressions::failure_of;
+use bugs::safety::judges;
 use checks::verdict::Verdict;
 use scenarios::format::capsule::Capsule;
 use scenarios::format::header_comment::{Action, Header};
