@@ -89,8 +89,8 @@ fn clippy_of_hunted_systems(sh: &Shell) -> Result<()> {
 }
 
 pub fn documentation(sh: &Shell) -> Result<()> {
-    cmd!(sh, "cargo doc --workspace --no-deps --locked").env("RUSTDOCFLAGS", "-D warnings").run()?;
-    super::signatures::check(sh)
+    super::signatures::check(sh)?;
+    Ok(cmd!(sh, "cargo doc --workspace --no-deps --locked").env("RUSTDOCFLAGS", "-D warnings").run()?)
 }
 
 pub fn python(sh: &Shell) -> Result<()> {
