@@ -2,6 +2,7 @@
 
 pub use checks::consistency::linearizability::{Object, Options, check_object};
 pub use checks::metric::custom::MetricSet;
+pub use checks::metric::descriptor::Better;
 pub use checks::metric::{MetricDescriptor, Metrics, Phases};
 pub use checks::properties::custom::{Check, Finished};
 

@@ -87,7 +87,7 @@ mod cli;
 #[cfg(feature = "cli")]
 mod commands;
 #[cfg(feature = "cli")]
-pub mod conversion;
+mod conversion;
 mod findings;
 mod input;
 pub mod models;

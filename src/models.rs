@@ -2,8 +2,15 @@
 //!
 //! The built-in models are here by name, for tests such as `check::<Raft>(…)`. Their settings are text, as in a scenario.
 
-pub use models::interface::{Cluster, Contents, Knob, Model, NodeState, ObservedAt, StateView};
-pub use models::kit::wal::{Opened, Recovery, Wal};
+pub use models::interface::spans::SpanKind;
+pub use models::interface::surviving_writes::{Acknowledged, SurvivingWrites, WriteId};
+pub use models::interface::{
+    Cluster, Contents, Delays, DiskView, Knob, Model, NodeState, ObservedAt, ReplicaState, Replicas,
+    StateView,
+};
+#[doc(no_inline)] // The default parameter of `Wal`, and its bound.
+pub use models::kit::wal::lazy_record::{NoRecord, Record};
+pub use models::kit::wal::{Lsn, Opened, Recovery, Wal};
 pub use models::kit::{Command, KvStore};
 
 // The built-in models.

@@ -29,7 +29,7 @@ use models::interface::Model;
 use scenarios::campaigns::Campaign;
 use scenarios::campaigns::seeds::Seeds;
 use scenarios::campaigns::test_seed::{SEED_VARIABLE, only_seed};
-use scenarios::explore::{Exploration, Explored, SeedRun, explore};
+use scenarios::explore::{Exploration, SeedRun, explore};
 use scenarios::format::capsule::Capsule;
 use scenarios::format::schema::{Expect, registry};
 use scenarios::format::validated::ValidScenario;
@@ -147,21 +147,20 @@ fn explore_and_assert(loaded: &ValidScenario, seeds: u64, kept: Option<Regressio
     assert!(seeds > 0, "a test requires at least one seed");
     let seeds = only_seed().map_or(1..seeds.saturating_add(1), |seed| seed..seed.saturating_add(1));
     let stop = AtomicBool::new(false);
-    let explored = explore(loaded, &Seeds::all(seeds), &mut Campaign::new(0, &(), &stop));
-    let doubts = doubts(loaded, &explored);
-    let found = &explored.found;
-    let findings = findings(loaded, found);
+    let found = explore(loaded, &Seeds::all(seeds), &mut Campaign::new(0, &(), &stop));
+    let doubts = doubts(loaded, &found);
+    let findings = findings(loaded, &found);
     findings.iter().for_each(|finding| require(determinism::confirm(&finding.capsule)));
     if !found.as_expected {
         let kept = kept.map(|kept| save_regressions(kept, loaded, &findings)).unwrap_or_default();
         let doubts: String = doubts.iter().map(|(kind, text)| format!("{kind}: {text}\n")).collect();
-        panic!("{}{kept}{doubts}", report(loaded, found, &findings));
+        panic!("{}{kept}{doubts}", report(loaded, &found, &findings));
     }
     let test = test_name().unwrap_or_else(|| loaded.name.clone());
     for (kind, text) in doubts {
         say!("{kind} in {test}: {text}");
     }
-    sim::Exploration::of(loaded, explored)
+    sim::Exploration::of(loaded, found)
 }
 
 /// The standard harness names each test's thread after the test.
@@ -170,7 +169,7 @@ fn test_name() -> Option<String> {
 }
 
 /// Returns the notes and caveats that `squall explore` prints beside its verdict, each with the word for its kind.
-fn doubts(loaded: &ValidScenario, explored: &Explored) -> Vec<(&'static str, String)> {
+fn doubts(loaded: &ValidScenario, explored: &Exploration) -> Vec<(&'static str, String)> {
     // The caveats have the warnings already.
     let warnings: Vec<String> = loaded.warnings.iter().map(ToString::to_string).collect();
     let notes = loaded.notes.iter().filter(|note| !warnings.contains(note));
@@ -178,10 +177,10 @@ fn doubts(loaded: &ValidScenario, explored: &Explored) -> Vec<(&'static str, Str
     notes.chain(caveats(loaded, explored).into_iter().map(|caveat| ("caveat", caveat))).collect()
 }
 
-pub(crate) fn caveats(loaded: &ValidScenario, explored: &Explored) -> Vec<String> {
+pub(crate) fn caveats(loaded: &ValidScenario, explored: &Exploration) -> Vec<String> {
     let mut caveats = explored.caveats.sentences();
-    caveats.extend(undecided(loaded, &explored.found));
-    if let Some(seed) = loaded.seed.filter(|seed| explored.found.runs.iter().all(|run| run.seed != *seed)) {
+    caveats.extend(undecided(loaded, explored));
+    if let Some(seed) = loaded.seed.filter(|seed| explored.runs.iter().all(|run| run.seed != *seed)) {
         caveats.push(format!("the saved run has seed {seed}, which is not among these"));
     }
     caveats

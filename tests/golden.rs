@@ -13,9 +13,10 @@ use std::path::PathBuf;
 use checks::consistency::anomalies::describe_anomaly;
 use checks::verdict::Verdict;
 use scenarios::catalog::terms_named;
+use scenarios::format::schema::FILE_SHAPE;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::{RunOptions, run};
-use squall::conversion::{Notation, convert};
+use scenarios::syntax::rewrite::{Notation, rewrite};
 
 const SEEDS: [u64; 3] = [1, 2, 3];
 
@@ -32,8 +33,8 @@ fn lines(name: &str, seeds: &[u64]) -> String {
     // Each seed reads the scenario in another notation.
     for (&seed, notation) in seeds.iter().zip([Notation::Ron, Notation::Yaml, Notation::Json]) {
         let load = |set: &[String]| {
-            let loaded =
-                convert(ron, name, notation, None).and_then(|text| ValidScenario::parse(name, &text, set));
+            let loaded = rewrite(ron, name, FILE_SHAPE, notation, None)
+                .and_then(|text| ValidScenario::parse(name, &text, set));
             loaded.unwrap_or_else(|error| panic!("{name}: {error}"))
         };
         let mut loaded = load(&[]);

@@ -8,7 +8,7 @@ use scenarios::campaigns::log::{RUNS, WORLDS};
 use scenarios::campaigns::log_format::{Builds, Lines};
 use scenarios::campaigns::manifest::{ManifestEntry, RUN_MANIFEST, RunManifest};
 use scenarios::campaigns::seeds::Seeds;
-use scenarios::campaigns::{Campaign, LoggedSummary, Summarize};
+use scenarios::campaigns::{Campaign, RunSummary, Summarize};
 use scenarios::explore::LoggedRun;
 use scenarios::format::build_id::{VERSION, build, program};
 use scenarios::format::capsule::Capsule;
@@ -44,12 +44,13 @@ pub fn capsule(folder: &Folder, seed: u64, set: &[String]) -> Result<Capsule, Sc
     for name in [RUNS, WORLDS] {
         logs.push(Lines::parse(folder.read(name)?.unwrap_or_default(), Builds::All));
     }
-    if matching.windows(2).all(|pair| pair[0].1.has_same_arguments(pair[1].1)) {
-        // If a scenario file was edited between two explorations, the log has both versions. Pick the one that ran
-        // last.
-        matching.sort_by_key(|(hash, _)| logs.iter().filter_map(|log| log.offset_of(hash, seed)).max());
-        matching.drain(..matching.len().saturating_sub(1));
-    }
+    // After an edit of the file, or in another release, the same arguments give another hash. Keep the one that ran last.
+    let last_run = |hash: &str| logs.iter().filter_map(|log| log.offset_of(hash, seed)).max();
+    let all = matching.clone();
+    matching.retain(|(hash, listed)| {
+        let versions = all.iter().filter(|(_, other)| other.has_same_arguments(listed));
+        versions.max_by_key(|(hash, _)| last_run(hash)).is_some_and(|(latest, _)| latest == hash)
+    });
     let [(hash, _)] = matching.as_slice() else {
         let listed =
             if matching.is_empty() { recipe.scenarios().iter().collect::<Vec<_>>() } else { matching };
@@ -111,20 +112,12 @@ impl VerifyResult {
 
 /// Reruns all runs logged in `folder` and compares the results. Returns early if the campaign is interrupted.
 ///
-/// # Errors
-/// The directory has no logged runs, or this build cannot load one of its scenarios.
-pub fn repeat(folder: &Folder, campaign: &mut Campaign) -> Result<VerifyResult, ScenarioError> {
-    let (mut found, remeasured) = repeat_across_builds(folder, campaign)?;
-    found.differences.extend(remeasured);
-    Ok(found)
-}
-
-/// Like [`repeat`], but does not count a run as a difference if another build logged it and its fingerprint is
-/// unchanged. Such runs differ only in their measurements, and are returned in a separate list.
+/// A run that another build logged is no difference if its fingerprint is unchanged. Such runs differ only in their
+/// measurements, and are in the second list.
 ///
 /// # Errors
-/// See [`repeat`].
-pub fn repeat_across_builds(
+/// The directory has no logged runs, or this build cannot load one of its scenarios.
+pub fn repeat(
     folder: &Folder,
     campaign: &mut Campaign,
 ) -> Result<(VerifyResult, Vec<Difference>), ScenarioError> {
@@ -138,7 +131,7 @@ pub fn repeat_across_builds(
         if name == RUNS {
             rerun_log::<LoggedRun>(&recipe, &lines, campaign, &mut found, &mut remeasured)?;
         } else {
-            rerun_log::<LoggedSummary>(&recipe, &lines, campaign, &mut found, &mut remeasured)?;
+            rerun_log::<RunSummary>(&recipe, &lines, campaign, &mut found, &mut remeasured)?;
         }
     }
     if found.runs == 0 && !campaign.is_stopped() {
@@ -222,6 +215,12 @@ fn seed_ranges(seeds: impl Iterator<Item = u64>) -> Vec<std::ops::Range<u64>> {
 /// Describes the first value that differs between the logged result `then` and the rerun's result `now`. Ignores fields
 /// that only `now` has, which a newer build may have added.
 fn difference(path: &str, then: &Value, now: &Value) -> Option<String> {
+    if let (Value::Array(then), Value::Array(now)) = (then, now)
+        && then.len() == now.len()
+        && then.iter().all(Value::is_object)
+    {
+        return then.iter().zip(now).find_map(|(then, now)| difference(path, then, now));
+    }
     let Value::Object(fields) = then else {
         return (then != now).then(|| format!("{path} was {then}, is {now}"));
     };
@@ -252,5 +251,18 @@ mod tests {
             |y: f64| json!({ "run": { "fingerprint": "a", "metrics": { "x": 1.0, "y": y, "z": 0.0 } } });
         assert_eq!(difference("", &then, &now(2.0)), None);
         assert_eq!(difference("", &then, &now(3.0)).as_deref(), Some("metrics y was 2.0, is 3.0"));
+    }
+
+    #[test]
+    fn a_field_that_a_stored_check_lacks_is_no_difference() {
+        let stored = json!({ "name": "fresh", "verdict": "fail", "detail": "c0 read 1" });
+        let stored: scenarios::explore::FailedCheck = serde_json::from_value(stored).expect("a stored check");
+        let then = json!({ "not_passed": [stored] });
+        let now = |detail: &str| {
+            let check = json!({ "name": "no stale reads", "verdict": "fail", "anomaly": "stale read", "detail": detail });
+            json!({ "not_passed": [check] })
+        };
+        assert_eq!(difference("", &then, &now("c0 read 1")), None);
+        assert!(difference("", &then, &now("c0 read 2")).is_some());
     }
 }

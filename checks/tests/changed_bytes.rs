@@ -86,8 +86,9 @@ fn seeds() -> Vec<Vec<u8>> {
     for text in [EDN, TXNS, QUEUE, SET] {
         let foreign = read_bytes("seed", text.as_bytes(), &ReadOptions::default()).expect(text);
         let (mut edn, mut json) = (Vec::new(), Vec::new());
-        write_jepsen_edn(&foreign.history, &foreign.keys, &mut edn).expect("a vector takes everything");
-        write_json_lines(&foreign.history, &foreign.keys, &mut json).expect("a vector takes everything");
+        write_jepsen_edn(&foreign.history, &foreign.keys, None, &mut edn).expect("a vector takes everything");
+        write_json_lines(&foreign.history, &foreign.keys, None, &mut json)
+            .expect("a vector takes everything");
         all.extend([edn, json]);
     }
     all

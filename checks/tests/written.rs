@@ -36,8 +36,8 @@ fn history() -> History {
 
 fn written() -> [String; 2] {
     let (mut edn, mut json) = (Vec::new(), Vec::new());
-    write_jepsen_edn(&history(), &KeyNames::default(), &mut edn).expect("memory takes all");
-    write_json_lines(&history(), &KeyNames::default(), &mut json).expect("memory takes all");
+    write_jepsen_edn(&history(), &KeyNames::default(), None, &mut edn).expect("memory takes all");
+    write_json_lines(&history(), &KeyNames::default(), None, &mut json).expect("memory takes all");
     [edn, json].map(|bytes| String::from_utf8(bytes).expect("text"))
 }
 

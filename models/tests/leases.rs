@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use models::interface::{Cluster, Model};
 use models::stores::primary_backup::{Commit, Member, Replication};
 use sim_core::engine::WorldConfig;
-use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::{
     ClockConfig, Crash, DiskConfig, Distribution, LinkConfig, ProcessorConfig, Rate, SimDuration, Target,
     Time, World,
@@ -14,10 +14,10 @@ use sim_core::{
 use crate::common::{clients, network_chaos};
 
 /// Returns a fault that is injected into the primary every two seconds on average.
-fn random_fault(fault: Fault) -> FaultSpec {
+fn random_fault(fault: Fault) -> PlannedFault {
     let rate = Rate::per_second(0.5).expect("a rate");
     let when = Trigger::Randomly { rate, from: SimDuration::ZERO, until: None };
-    let mut line = FaultSpec::new(when, Target::Role("primary".into()), fault);
+    let mut line = PlannedFault::new(when, Target::Role("primary".into()), fault);
     line.duration = Some(Distribution::Uniform { min: SimDuration::ms(100), max: SimDuration::secs(2) });
     line
 }

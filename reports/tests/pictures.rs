@@ -8,22 +8,22 @@ use reports::charts::timeline::timeline;
 use reports::data::{Finding, Run};
 use reports::pages::write_reports::write_run;
 use reports::pages::write_studies::write_exploration;
-use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::records::Record;
 use sim_core::{Crash, Distribution, PartitionShape, Peer, Ratio, SimDuration, Target, Time, Violation};
 
 use crate::toy::Setting;
 
-fn minority(at: SimDuration, lasts: SimDuration) -> FaultSpec {
+fn minority(at: SimDuration, lasts: SimDuration) -> PlannedFault {
     let shape = PartitionShape::Minority;
     let fault = Fault::Partition { shape, clients: false, share: Ratio::ONE, message_kind: None };
-    FaultSpec::new(Trigger::At(at), Target::Role("leader".into()), fault).lasting(lasts)
+    PlannedFault::new(Trigger::At(at), Target::Role("leader".into()), fault).lasting(lasts)
 }
 
-fn crashes(gap: SimDuration, lasts: SimDuration) -> FaultSpec {
+fn crashes(gap: SimDuration, lasts: SimDuration) -> PlannedFault {
     let gap = Distribution::Exponential { mean: gap };
     let when = Trigger::Every { gap, from: SimDuration::ZERO, until: None };
-    FaultSpec::new(when, Target::One, Fault::Crash(Crash::LoseUnsynced)).lasting(lasts)
+    PlannedFault::new(when, Target::One, Fault::Crash(Crash::LoseUnsynced)).lasting(lasts)
 }
 
 fn small() -> Record {

@@ -73,7 +73,7 @@ fn a_replay_can_tell_a_part() {
 fn a_violation_that_is_expected_is_as_expected() {
     let stop = AtomicBool::new(false);
     let explore =
-        |loaded: ValidScenario| explore(&loaded, &Seeds::all(1..9), &mut Campaign::new(1, &(), &stop)).found;
+        |loaded: ValidScenario| explore(&loaded, &Seeds::all(1..9), &mut Campaign::new(1, &(), &stop));
     let found = explore(solo(&FORGETFUL));
     assert!(found.failed() >= 4 && found.as_expected, "{:?}", found.unexpected);
     let json = found.to_json();
@@ -208,7 +208,7 @@ fn a_cure_is_no_surprise() {
         let set: Vec<String> = set.iter().map(ToString::to_string).collect();
         let loaded = load("raft/local-reads", &set).unwrap_or_else(|error| panic!("{error}"));
         let stop = AtomicBool::new(false);
-        let found = explore(&loaded, &Seeds::all(1..4), &mut Campaign::new(2, &(), &stop)).found;
+        let found = explore(&loaded, &Seeds::all(1..4), &mut Campaign::new(2, &(), &stop));
         let one = run(&loaded, 1, &RunOptions::default());
         (found.failed(), found.as_expected, one.as_expected, loaded.expectation(found.as_expected))
     };

@@ -10,7 +10,7 @@
 //!
 //! ```
 //! use sim_core::engine::WorldConfig;
-//! use sim_core::faults::{Fault, FaultSpec, Trigger};
+//! use sim_core::faults::{Fault, PlannedFault, Trigger};
 //! use sim_core::{Context, Distribution, Node, PartitionShape, Peer, Reply, Request, SimDuration, Target, Time, Value, World};
 //!
 //! struct Counter { nodes: u32, count: u64 }
@@ -42,7 +42,7 @@
 //! }
 //!
 //! let mut config = WorldConfig::simple(1, 5, 5, Distribution::Uniform { min: SimDuration::ms(1), max: SimDuration::ms(9) });
-//! let isolate = FaultSpec::new(Trigger::At(SimDuration::secs(2)), Target::One, Fault::partition(PartitionShape::Isolate));
+//! let isolate = PlannedFault::new(Trigger::At(SimDuration::secs(2)), Target::One, Fault::partition(PartitionShape::Isolate));
 //! config.faults.push(isolate.lasting(SimDuration::secs(3)));
 //! config.schedule.stop_at = SimDuration::secs(8); // clients stop 2 s before the end
 //! let mut world: World<Counter> = World::create(config).expect("a valid configuration");

@@ -6,8 +6,7 @@ use std::time::Duration;
 use sim_core::clients::ClientConfig;
 use sim_core::clients::workload::OperationKind;
 use sim_core::engine::WorldConfig;
-use sim_core::faults::{Fault, Trigger};
-use sim_core::faults::{FaultSpec, TriggerCondition};
+use sim_core::faults::{Fault, PlannedFault, Trigger, TriggerCondition};
 use sim_core::records::Record;
 use sim_core::{
     ConfigError, Context, Distribution, LinkConfig, Load, Node, PartitionShape, Peer, Ratio, Reply, Request,
@@ -112,7 +111,7 @@ fn a_cut_strikes_the_messages_of_one_kind() {
         let mut config = config();
         let (clients, share, only) = (false, Ratio::ONE, Some(only.to_string()));
         let cut = Fault::Partition { shape: PartitionShape::Isolate, clients, share, message_kind: only };
-        config.faults.push(FaultSpec::new(Trigger::At(SimDuration::ZERO), Target::One, cut));
+        config.faults.push(PlannedFault::new(Trigger::At(SimDuration::ZERO), Target::One, cut));
         let world = World::<Either>::create(config)?;
         Ok(world.run_to_record().marks.keys().cloned().collect::<Vec<String>>())
     };
@@ -127,7 +126,7 @@ fn a_cut_strikes_the_messages_of_one_kind() {
 fn a_role_or_a_mark_that_no_node_has_is_refused() {
     let refusal = |when: Trigger, target: Target| {
         let mut config = config();
-        config.faults.push(FaultSpec::new(when, target, Fault::Pause));
+        config.faults.push(PlannedFault::new(when, target, Fault::Pause));
         World::<Either>::create(config).err().map(|error| error.path)
     };
     let on = |event: TriggerCondition| Trigger::On {

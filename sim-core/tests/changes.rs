@@ -4,7 +4,7 @@ use sim_core::clients::script::Scripted;
 use sim_core::clients::workload::OperationKind;
 use sim_core::engine::WorldConfig;
 use sim_core::faults::intervention::{Change, Entity};
-use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::records::{ProcessEvent, Record};
 use sim_core::{Call, Crash, Distribution, Key, Load, Peer, SimDuration, Target, Time, Value, World};
 
@@ -86,11 +86,11 @@ fn a_fault_lines_luck_belongs_to_its_identity() {
         let gap = Distribution::Uniform { min: SimDuration::ms(gap), max: SimDuration::ms(2 * gap) };
         let fault = Fault::Delay(Distribution::Uniform { min: SimDuration::ms(1), max: SimDuration::ms(50) });
         let when = Trigger::Every { gap, from: SimDuration::ZERO, until: None };
-        FaultSpec::new(when, Target::One, fault).lasting(SimDuration::ms(300))
+        PlannedFault::new(when, Target::One, fault).lasting(SimDuration::ms(300))
     };
     let run = |lines: &[(u32, u64)]| {
         let mut config = config(3, SimDuration::ms(100));
-        config.faults = lines.iter().map(|&(id, gap)| FaultSpec { id: Some(id), ..line(gap) }).collect();
+        config.faults = lines.iter().map(|&(id, gap)| PlannedFault { id: Some(id), ..line(gap) }).collect();
         let mut world: World<Beater> = World::create(config).expect("a sound configuration");
         assert!(world.run(at(10), &mut ()).is_continue());
         let faults = world.into_record().faults;
@@ -132,7 +132,7 @@ fn the_next_timer_fires_early_and_once() {
 fn a_fault_ends_before_its_time() {
     let run = |changes: &[Change]| {
         let mut config = config(3, SimDuration::ms(100));
-        let crash = FaultSpec::new(
+        let crash = PlannedFault::new(
             Trigger::At(SimDuration::secs(2)),
             Target::Nodes(vec!["n2".into()]),
             Fault::Crash(Crash::LoseUnsynced),

@@ -5,7 +5,7 @@ use sim_core::clients::load::Arrivals;
 use sim_core::clients::retry::RetryConfig;
 use sim_core::clients::workload::{KeyDistribution, OperationKind, Values};
 use sim_core::engine::WorldConfig;
-use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::policy::Layer;
 use sim_core::records::Record;
 use sim_core::{
@@ -128,7 +128,7 @@ fn a_rejected_attempt_is_tried_again_and_did_nothing() {
         0.0,
     );
     let crash = Fault::Crash(Crash::LoseUnsynced);
-    config.faults.push(FaultSpec::new(Trigger::At(SimDuration::ZERO), Target::All, crash));
+    config.faults.push(PlannedFault::new(Trigger::At(SimDuration::ZERO), Target::All, crash));
     config.schedule.heal_at = SimDuration::secs(5);
     let record = run(config);
     let rejected = |e: &&Entry| e.outcome == Outcome::Failed(Reason::Rejected);
@@ -170,7 +170,7 @@ fn a_breaker_stops_attempts_and_a_budget_retries() {
     let down = |text: &str| {
         let mut config = config(group(20.0, OperationKind::Read, Routing::Node(1), text), 0.0);
         let crash = Fault::Crash(Crash::LoseUnsynced);
-        config.faults.push(FaultSpec::new(Trigger::At(SimDuration::ZERO), Target::All, crash));
+        config.faults.push(PlannedFault::new(Trigger::At(SimDuration::ZERO), Target::All, crash));
         config.schedule.heal_at = SimDuration::secs(20);
         run(config)
     };

@@ -4,7 +4,7 @@ use sim_core::clients::ClientConfig;
 use sim_core::clients::load::Arrivals;
 use sim_core::clients::workload::OperationKind;
 use sim_core::engine::WorldConfig;
-use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::policy::backoff::Backoff;
 use sim_core::records::Record;
 use sim_core::{
@@ -74,7 +74,8 @@ fn what_may_have_landed_ends_unknown_and_a_new_process_takes_over() {
             message_kind: None,
         };
         config.faults.push(
-            FaultSpec::new(Trigger::At(SimDuration::secs(2)), Target::All, cut).lasting(SimDuration::secs(2)),
+            PlannedFault::new(Trigger::At(SimDuration::secs(2)), Target::All, cut)
+                .lasting(SimDuration::secs(2)),
         );
     });
     let during: Vec<_> = record
@@ -107,7 +108,7 @@ fn what_certainly_did_not_land_ends_failed() {
     let record = asked(clients(1, 10.0, SimDuration::ms(200), 3), |config| {
         let crash = Fault::Crash(Crash::KeepAll);
         config.faults.push(
-            FaultSpec::new(Trigger::At(SimDuration::secs(2)), Target::All, crash)
+            PlannedFault::new(Trigger::At(SimDuration::secs(2)), Target::All, crash)
                 .lasting(SimDuration::secs(2)),
         );
     });
@@ -245,7 +246,7 @@ fn guards_hold_back_what_a_client_would_send() {
         let mut asks = clients(1, 20.0, SimDuration::ms(100), 10);
         asks.retry.guards = guards;
         config.clients.push(asks);
-        config.faults.push(FaultSpec::new(
+        config.faults.push(PlannedFault::new(
             Trigger::At(SimDuration::ZERO),
             Target::All,
             Fault::Crash(sim_core::Crash::LoseUnsynced),
@@ -339,7 +340,8 @@ fn a_deadline_ends_an_operation_and_a_bulkhead_refuses_one() {
 
 #[test]
 fn a_skewed_workload_asks_for_one_thing_while_the_fault_lasts() {
-    let skew = FaultSpec::new(Trigger::At(SimDuration::secs(1)), Target::Clients, Fault::HotKey(Ratio::ONE));
+    let skew =
+        PlannedFault::new(Trigger::At(SimDuration::secs(1)), Target::Clients, Fault::HotKey(Ratio::ONE));
     let faults = vec![skew.lasting(SimDuration::secs(1))];
     let mix = WorkloadConfig::new(vec![(OperationKind::Read, 1.0), (OperationKind::Write, 1.0)], 9);
     let mut group = clients(4, 100.0, SimDuration::secs(1), 1);

@@ -1,7 +1,7 @@
 //! Tests of disk corruption faults, checking the contents that the next boot finds.
 
 use sim_core::engine::WorldConfig;
-use sim_core::faults::{Fault, FaultKind, FaultSpec, StallScope, Trigger, TriggerCondition};
+use sim_core::faults::{Fault, FaultKind, PlannedFault, StallScope, Trigger, TriggerCondition};
 use sim_core::nodes::hooks::NodeHooks;
 use sim_core::{
     Bytes, Context, Crash, Distribution, LinkConfig, Node, Peer, Ratio, SimDuration, SyncId, SyncResult,
@@ -49,7 +49,8 @@ fn found(fault: Fault, (from, lasts): (u64, u64), how: Crash) -> (usize, Vec<usi
     let link = LinkConfig::with_latency(Distribution::ZERO);
     let mut config = WorldConfig::new(1, 1, (), link, Vec::new());
     let line = |at, fault, lasts| {
-        FaultSpec::new(Trigger::At(SimDuration::ms(at)), Target::All, fault).lasting(SimDuration::ms(lasts))
+        PlannedFault::new(Trigger::At(SimDuration::ms(at)), Target::All, fault)
+            .lasting(SimDuration::ms(lasts))
     };
     config.faults = vec![line(from, fault, lasts), line(1_005, Fault::Crash(how), 10)];
     let mut world: World<Ledger> = World::create(config).expect("a sound configuration");
@@ -106,10 +107,10 @@ fn the_last_whole_copy_is_spared() {
             from: SimDuration::ZERO,
             until: None,
         };
-        config.faults = vec![FaultSpec::new(every(100), target, Fault::BitFlips(1))];
+        config.faults = vec![PlannedFault::new(every(100), target, Fault::BitFlips(1))];
         config.faults[0].min_running = keep_up;
         if restarts {
-            config.faults.push(FaultSpec::new(
+            config.faults.push(PlannedFault::new(
                 Trigger::At(SimDuration::ms(150)),
                 Target::All,
                 Fault::Restart,
@@ -194,7 +195,7 @@ fn a_node_with_a_machine_applies_its_faults_and_triggers_them_by_logs_and_syncs(
             times: 9,
             from: SimDuration::ZERO,
         };
-        let spec = FaultSpec::new(when, Target::Cause, fault);
+        let spec = PlannedFault::new(when, Target::Cause, fault);
         config.faults.push(if spec.fault.is_momentary() { spec } else { spec.lasting(SimDuration::ms(5)) });
     }
     let mut world = World::<Host>::create(config).expect("a sound configuration");

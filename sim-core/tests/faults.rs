@@ -2,7 +2,7 @@
 
 use sim_core::engine::WorldConfig;
 use sim_core::env::network::link::GilbertElliott;
-use sim_core::faults::{ByzantineMode, Fault, FaultSpec, Trigger, TriggerCondition};
+use sim_core::faults::{ByzantineMode, Fault, PlannedFault, Trigger, TriggerCondition};
 use sim_core::records::ProcessEvent;
 use sim_core::types::units::Bandwidth;
 use sim_core::{
@@ -23,7 +23,8 @@ fn named(name: &str) -> Target {
 fn with(fault: Fault) -> WorldConfig<crate::common::Config> {
     let mut config = config(5, SimDuration::ms(100));
     config.faults.push(
-        FaultSpec::new(Trigger::At(SimDuration::secs(2)), named("n0"), fault).lasting(SimDuration::secs(2)),
+        PlannedFault::new(Trigger::At(SimDuration::secs(2)), named("n0"), fault)
+            .lasting(SimDuration::secs(2)),
     );
     config
 }
@@ -223,7 +224,7 @@ fn a_line_strikes_when_its_trigger_says() {
         let mut config = config(5, SimDuration::ms(100));
         config.groups[0].config.leader = true;
         config.schedule.heal_at = SimDuration::secs(9);
-        config.faults.push(FaultSpec::new(when, Target::One, Fault::Restart));
+        config.faults.push(PlannedFault::new(when, Target::One, Fault::Restart));
         record(config).faults.iter().map(|injection| injection.at).collect::<Vec<_>>()
     };
     assert_eq!(strikes(Trigger::At(SimDuration::secs(3))), [at(3)]);
@@ -275,7 +276,7 @@ fn targets_are_found_by_role_count_and_cause() {
         } else {
             Trigger::At(SimDuration::secs(1))
         };
-        config.faults.push(FaultSpec::new(when, target, Fault::Pause).lasting(SimDuration::secs(1)));
+        config.faults.push(PlannedFault::new(when, target, Fault::Pause).lasting(SimDuration::secs(1)));
         record(config).faults.first().map_or(Vec::new(), |injection| injection.targets.clone())
     };
     assert_eq!(hit(Target::Role("leader".into())), [N0]);
@@ -290,7 +291,8 @@ fn targets_are_found_by_role_count_and_cause() {
 #[test]
 fn a_swarm_leaves_lines_out_and_a_line_spares_a_quorum() {
     let mut config = config(5, SimDuration::ms(100));
-    let crash = FaultSpec::new(Trigger::At(SimDuration::secs(1)), Target::All, Fault::Crash(Crash::KeepAll));
+    let crash =
+        PlannedFault::new(Trigger::At(SimDuration::secs(1)), Target::All, Fault::Crash(Crash::KeepAll));
     config.faults = vec![crash.clone()];
     config.faults[0].min_running = 3;
     assert_eq!(record(config.clone()).faults[0].targets.len(), 2);
@@ -319,7 +321,7 @@ fn everything_heals_and_nothing_strikes_after() {
             from: SimDuration::ZERO,
             until: None,
         };
-        config.faults.push(FaultSpec::new(every, Target::One, fault));
+        config.faults.push(PlannedFault::new(every, Target::One, fault));
     }
     let world = world(config);
     for from in 0..5 {
@@ -335,13 +337,13 @@ fn everything_heals_and_nothing_strikes_after() {
 
 #[test]
 fn a_plan_that_makes_no_sense_is_refused_with_its_place() {
-    let refuse = |line: FaultSpec, path: &str, part: &str| {
+    let refuse = |line: PlannedFault, path: &str, part: &str| {
         let mut config = config(3, SimDuration::ms(100));
         config.faults.push(line);
         let error = World::<Beater>::create(config).err().expect(part);
         assert!(error.path == path && error.message.contains(part), "{error}");
     };
-    let line = |target, fault| FaultSpec::new(Trigger::At(SimDuration::ZERO), target, fault);
+    let line = |target, fault| PlannedFault::new(Trigger::At(SimDuration::ZERO), target, fault);
     refuse(line(named("n7"), Fault::Pause), "faults[0].target", "there are n0, n1, n2");
     refuse(line(Target::Some(4), Fault::Pause), "faults[0].target", "3 nodes");
     refuse(line(Target::Cause, Fault::Pause), "faults[0].target", "On(");
@@ -385,7 +387,7 @@ fn faults_wait_for_messages_and_for_events_in_order() {
     let times_of = |when: Trigger| -> Vec<Time> {
         let mut config = config(3, SimDuration::ms(100));
         config.groups[0].config.leader = true;
-        config.faults.push(FaultSpec::new(when, Target::Cause, Fault::Pause).lasting(SimDuration::ms(1)));
+        config.faults.push(PlannedFault::new(when, Target::Cause, Fault::Pause).lasting(SimDuration::ms(1)));
         record(config).faults.iter().map(|injection| injection.at).collect()
     };
     let on =
@@ -410,13 +412,13 @@ fn faults_wait_for_messages_and_for_events_in_order() {
 #[test]
 fn a_fault_lasts_until_an_event() {
     let mut config = config(3, SimDuration::ms(100));
-    let isolate = FaultSpec::new(
+    let isolate = PlannedFault::new(
         Trigger::At(SimDuration::ms(50)),
         named("n1"),
         Fault::partition(PartitionShape::Isolate),
     );
     let until = Some(TriggerCondition::Mark("third beat".into()));
-    config.faults.push(FaultSpec { until, ..isolate });
+    config.faults.push(PlannedFault { until, ..isolate });
     let mut world: World<Beater> = World::create(config).expect("a sound configuration");
     let _ = world.run(Time(1_000_000_000), &mut ());
     assert_eq!(world.into_record().faults[0].until, Some(Time(300_000_000)));
@@ -441,7 +443,7 @@ fn a_fault_waits_for_the_first_answer_to_a_client() {
         times: 1,
         from: SimDuration::ZERO,
     };
-    config.faults.push(FaultSpec::new(when, Target::Cause, Fault::Pause).lasting(SimDuration::ms(1)));
+    config.faults.push(PlannedFault::new(when, Target::Cause, Fault::Pause).lasting(SimDuration::ms(1)));
     let record = record(config);
     let (injection, first) = (&record.faults[0], &record.history.entries[0]);
     assert_eq!(Some(injection.targets[0]), first.answered_by);
@@ -456,8 +458,8 @@ fn a_calm_line_strikes_only_after_a_time_without_faults() {
         from: SimDuration::ZERO,
         until: None,
     };
-    let restart = FaultSpec::new(every, named("n1"), Fault::Restart);
-    config.faults.push(FaultSpec { quiet_period: SimDuration::ms(1_500), ..restart });
+    let restart = PlannedFault::new(every, named("n1"), Fault::Restart);
+    config.faults.push(PlannedFault { quiet_period: SimDuration::ms(1_500), ..restart });
     let mut world: World<Beater> = World::create(config).expect("a sound configuration");
     let _ = world.run(at(9), &mut ());
     let injections = world.into_record().faults.into_iter().filter(|fault| fault.line == 1);
@@ -474,7 +476,7 @@ fn nodes_are_struck_in_turn() {
         from: SimDuration::ZERO,
         until: None,
     };
-    config.faults.push(FaultSpec::new(every, Target::InTurn, Fault::Restart));
+    config.faults.push(PlannedFault::new(every, Target::InTurn, Fault::Restart));
     let targets: Vec<Peer> = record(config).faults.iter().flat_map(|fault| fault.targets.clone()).collect();
     assert!(targets.len() >= 4, "{targets:?}");
     assert!(targets.iter().enumerate().all(|(turn, node)| node.index() == turn % 3), "{targets:?}");

@@ -3,7 +3,7 @@
 use sim_core::engine::WorldConfig;
 use sim_core::env::network::LinkRngScope;
 use sim_core::env::network::link::GilbertElliott;
-use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::types::units::Bandwidth;
 use sim_core::{Bytes, Crash, DiskConfig, Distribution, PartitionShape, Ratio, SimDuration, Target};
 
@@ -46,7 +46,7 @@ fn faults() -> WorldConfig<Config> {
     ];
     for (i, fault) in list.into_iter().enumerate() {
         config.faults.push(
-            FaultSpec::new(every(700 + 100 * i as u64), Target::One, fault).lasting(SimDuration::ms(300)),
+            PlannedFault::new(every(700 + 100 * i as u64), Target::One, fault).lasting(SimDuration::ms(300)),
         );
     }
     config

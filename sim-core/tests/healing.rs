@@ -1,7 +1,7 @@
 //! Tests that a fault's effect on work in progress ends with the fault, and that overlapping faults do not compound.
 
 use sim_core::engine::WorldConfig;
-use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::records::Record;
 use sim_core::types::units::Bandwidth;
 use sim_core::{
@@ -23,7 +23,7 @@ fn with(fault: &Fault, in_order: bool) -> WorldConfig<crate::common::Config> {
     config.clients = vec![clients(3, 30.0, HOUR, 1)];
     (config.schedule.stop_at, config.schedule.heal_at) = (SimDuration::secs(6), SimDuration::secs(7));
     config.schedule.end_at = SimDuration::secs(8);
-    let line = FaultSpec::new(Trigger::At(SimDuration::secs(2)), Target::All, fault.clone());
+    let line = PlannedFault::new(Trigger::At(SimDuration::secs(2)), Target::All, fault.clone());
     config.faults.push(line.lasting(SimDuration::secs(2)));
     config
 }

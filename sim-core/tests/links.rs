@@ -1,6 +1,6 @@
 //! Tests the causal links between trace lines.
 
-use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::observers::trace::{Trace, TraceLine};
 use sim_core::{Crash, DiskConfig, Distribution, ProcessorConfig, Ratio, SimDuration, Target, Time, World};
 
@@ -23,7 +23,7 @@ fn lines() -> Vec<TraceLine> {
     config.faults = (1..)
         .zip(faults)
         .map(|(second, fault)| {
-            FaultSpec::new(Trigger::At(SimDuration::secs(second)), Target::One, fault)
+            PlannedFault::new(Trigger::At(SimDuration::secs(second)), Target::One, fault)
                 .lasting(SimDuration::ms(300))
         })
         .collect();

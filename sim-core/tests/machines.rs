@@ -2,7 +2,7 @@
 
 use sim_core::engine::WorldConfig;
 use sim_core::env::cpu::Overflow;
-use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::records::ProcessEvent;
 use sim_core::types::units::Bandwidth;
 use sim_core::{
@@ -94,7 +94,7 @@ fn an_answer_given_before_a_crash_is_on_disk_after_it() {
     config.groups[0].disk =
         DiskConfig { sync: Distribution::Exponential { mean: SimDuration::ms(5) }, bandwidth: None };
     config.clients = vec![clients(1, 200.0, SimDuration::secs(1), 1)];
-    config.faults.push(FaultSpec::new(
+    config.faults.push(PlannedFault::new(
         Trigger::At(SimDuration::secs(5)),
         Target::All,
         Fault::Crash(Crash::LoseUnsynced),
@@ -118,7 +118,7 @@ fn a_disk_is_as_fast_as_it_says_and_slower_when_it_is_slow() {
         config.groups[0].disk = DiskConfig { sync: Distribution::Fixed(SimDuration::ms(5)), bandwidth };
         config.clients = vec![clients(1, 1.0, SimDuration::secs(1), 1)];
         if slow {
-            config.faults.push(FaultSpec::new(
+            config.faults.push(PlannedFault::new(
                 Trigger::At(SimDuration::ZERO),
                 Target::All,
                 Fault::SlowDisk { factor: 10.0 },
@@ -140,7 +140,7 @@ fn wiped_flushed_and_lost_disks_differ() {
             DiskConfig { sync: Distribution::Fixed(SimDuration::secs(3)), bandwidth: None };
         config.clients = vec![clients(1, 20.0, SimDuration::secs(1), 1)];
         config.faults.push(
-            FaultSpec::new(Trigger::At(SimDuration::secs(5)), Target::All, Fault::Crash(how))
+            PlannedFault::new(Trigger::At(SimDuration::secs(5)), Target::All, Fault::Crash(how))
                 .lasting(SimDuration::ms(1)),
         );
         world(config).states().get(Peer::node(0)).expect("up").found_on_disk.len()
@@ -294,7 +294,7 @@ fn a_sync_fails_while_the_fault_lasts_and_not_after() {
         config.groups[0].disk =
             DiskConfig { sync: Distribution::Fixed(SimDuration::secs(1)), bandwidth: None };
         let fault = Fault::SyncFails(Ratio::ONE);
-        let line = FaultSpec::new(Trigger::At(SimDuration::ms(from_ms)), Target::All, fault);
+        let line = PlannedFault::new(Trigger::At(SimDuration::ms(from_ms)), Target::All, fault);
         config.faults.push(line.lasting(SimDuration::ms(for_ms)));
         (config.schedule.heal_at, config.schedule.end_at) = (SimDuration::secs(8), SimDuration::secs(10));
         let mut world: World<failing::Careful> = World::create(config).expect("a sound configuration");

@@ -106,3 +106,40 @@ fn a_normal_stop_ends_the_run_without_a_violation() {
         assert_eq!((record.ended, record.violation.is_none()), (at(1), is_normal));
     }
 }
+
+/// Counts what an observer sees.
+#[derive(Default)]
+struct Sees<const NODES_ONLY: bool> {
+    events: usize,
+    effects: usize,
+    steps: usize,
+}
+
+impl<const NODES_ONLY: bool> Observer<Beater> for Sees<NODES_ONLY> {
+    const NODES_ONLY: bool = NODES_ONLY;
+
+    fn before(
+        &mut self,
+        _: Time,
+        _: sim_core::Fingerprint,
+        _: &observer::SimEvent<'_, Beater>,
+    ) -> ControlFlow<Violation> {
+        self.events += 1;
+        ControlFlow::Continue(())
+    }
+
+    fn after(&mut self, step: &Step<'_, Beater>) -> ControlFlow<Violation> {
+        self.effects += step.effects.len();
+        self.steps += 1;
+        ControlFlow::Continue(())
+    }
+}
+
+#[test]
+fn an_observer_of_nodes_sees_no_events_or_effects_beside_one_that_does() {
+    let (mut all, mut nodes) = (Sees::<false>::default(), Sees::<true>::default());
+    let mut world: World<Beater> = World::create(config(3, SimDuration::ms(100))).expect("a configuration");
+    assert!(world.run(at(1), &mut (&mut all, &mut nodes)).is_continue());
+    assert!(all.events > 0 && all.effects > 0);
+    assert_eq!((nodes.events, nodes.effects, nodes.steps), (0, 0, all.steps));
+}

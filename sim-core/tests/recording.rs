@@ -3,7 +3,7 @@
 
 use std::ops::ControlFlow;
 
-use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::observers::recording::{Annotations, Recorder, Recording, RecordingRange, StateSnapshot};
 use sim_core::observers::trace::{Trace, TraceLine};
 use sim_core::{Crash, Involved, Ratio, SimDuration, Target, Terminology, Time, World};
@@ -15,7 +15,7 @@ fn world() -> World<Beater> {
     config.network.link.loss = Ratio::new(0.1).expect("a ratio");
     config.clients = vec![clients(3, 30.0, SimDuration::ms(100), 3)];
     let crash =
-        FaultSpec::new(Trigger::At(SimDuration::secs(1)), Target::One, Fault::Crash(Crash::LoseUnsynced));
+        PlannedFault::new(Trigger::At(SimDuration::secs(1)), Target::One, Fault::Crash(Crash::LoseUnsynced));
     config.faults = vec![crash.lasting(SimDuration::ms(300))];
     let mut world = World::create(config).expect("sound");
     world.enable_causal_links();

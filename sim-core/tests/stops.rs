@@ -2,7 +2,7 @@
 
 use sim_core::engine::WorldConfig;
 use sim_core::engine::nodes::any_node::{AnyConfig, AnyNode};
-use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::records::{ProcessEvent, Record};
 use sim_core::{
     Context, Crash, Distribution, LinkConfig, Node, PartitionShape, Peer, SimDuration, Target, Time, World,
@@ -60,13 +60,13 @@ sim_core::node_kinds! {
     messages (), timers ();
 }
 
-fn fault(at_ms: u64, node: &str, fault: Fault, duration_ms: u64) -> FaultSpec {
+fn fault(at_ms: u64, node: &str, fault: Fault, duration_ms: u64) -> PlannedFault {
     let (when, target) = (Trigger::At(SimDuration::ms(at_ms)), Target::Nodes(vec![node.into()]));
-    FaultSpec::new(when, target, fault).lasting(SimDuration::ms(duration_ms))
+    PlannedFault::new(when, target, fault).lasting(SimDuration::ms(duration_ms))
 }
 
 /// Runs three nodes, and checks that type erasure changes nothing.
-fn run(handover: Handover, faults: &[FaultSpec]) -> Record {
+fn run(handover: Handover, faults: &[PlannedFault]) -> Record {
     let latency = Distribution::Uniform { min: SimDuration::ms(1), max: SimDuration::ms(9) };
     let link = LinkConfig::with_latency(latency);
     let config = || WorldConfig::new(7, 3, WrappedConfig::Member(handover), link.clone(), Vec::new());
@@ -125,7 +125,7 @@ fn a_planned_stop_hands_over_flushes_and_stays_down() {
 fn a_planned_stop_ends_with_its_grace_period_a_crash_or_the_heal() {
     let slow = Some(SimDuration::secs(1_000));
     let restart = fault(1_000, "n0", Fault::Restart, 500);
-    let boots = |faults: &[FaultSpec]| samples(&run(slow, faults), "boots");
+    let boots = |faults: &[PlannedFault]| samples(&run(slow, faults), "boots");
     assert_eq!(boots(&[restart.clone(), fault(1_100, "n0", Fault::Restart, 0)]), [(0, 25, 1)]);
     let crash = |duration_ms| fault(1_200, "n0", Fault::Crash(Crash::LoseUnsynced), duration_ms);
     assert_eq!(boots(&[restart.clone(), crash(100)]), [(0, 17, 0)]);

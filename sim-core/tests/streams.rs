@@ -6,7 +6,7 @@ use std::ops::ControlFlow;
 use sim_core::engine::WorldConfig;
 use sim_core::engine::nodes::dispatch::NodeInput;
 use sim_core::engine::observer::SimEvent;
-use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::{
     Distribution, Fingerprint, Load, Observer, Operation, Peer, Ratio, SimDuration, Target, Time, Violation,
     World,
@@ -97,7 +97,7 @@ fn a_fault_moves_no_draws_but_those_it_causes() {
     let before = drawn(base());
     let mut worse = base();
     let loss = Fault::Loss(Ratio::new(0.3).expect("a ratio"));
-    worse.faults.push(FaultSpec::new(Trigger::At(SimDuration::secs(1)), Target::All, loss));
+    worse.faults.push(PlannedFault::new(Trigger::At(SimDuration::secs(1)), Target::All, loss));
     let after = drawn(worse);
     assert_eq!((&before.nodes, &before.asked), (&after.nodes, &after.asked));
     let mut lost = 0;

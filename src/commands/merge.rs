@@ -37,7 +37,7 @@ pub fn merge(args: &MergeArgs) -> Result<ExitCode, CliError> {
     let merged = shards::merge(&args.dirs)?;
     finish(&merged, args)?;
     Ok(match &merged.found {
-        MergedResult::Exploration(_, found) => explore::exit_code(&found.found),
+        MergedResult::Exploration(_, found) => explore::exit_code(found),
         MergedResult::Comparison(findings) => compare::exit_code(findings),
         MergedResult::Sweep(findings) => sweep::exit_code(findings),
         MergedResult::Hunt(_, found) => hunt::exit_code(found),

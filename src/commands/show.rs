@@ -3,9 +3,10 @@
 use std::process::ExitCode;
 
 use clap::{Args, ValueEnum};
+use scenarios::syntax::rewrite::Notation;
 
 use crate::cli::error::CliError;
-use crate::conversion::{Notation, convert, source_text};
+use crate::conversion::{convert, source_text};
 use crate::terminal;
 
 /// Options of `show`.

@@ -14,8 +14,7 @@ use scenarios::format::validated::ValidScenario;
 use scenarios::format::{input, library};
 use scenarios::resolve::load;
 use scenarios::syntax::Document;
-use scenarios::syntax::comment::{MODELINE, marked};
-use scenarios::syntax::data::write::Data;
+use scenarios::syntax::rewrite::{Notation, rewrite};
 use sim_core::Describe as _;
 use sim_core::types::describe::Shape;
 use studies::advise::Requirements;
@@ -30,17 +29,6 @@ pub enum FileKind {
     Comparison,
     /// The input of `advise`.
     Requirements,
-}
-
-/// How a file is written.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Notation {
-    /// RON, as in the library.
-    Ron,
-    /// YAML 1.2.
-    Yaml,
-    /// JSON.
-    Json,
 }
 
 impl FileKind {
@@ -75,7 +63,7 @@ impl FileKind {
         json_schema::of(self.name(), self.shape(), |text| self.with_defaults(text))
     }
 
-    fn shape(self) -> Shape {
+    pub fn shape(self) -> Shape {
         match self {
             FileKind::Scenario => FILE_SHAPE,
             FileKind::Comparison => compare::file::SHAPE,
@@ -137,41 +125,5 @@ pub fn convert(
     }
     let kind = FileKind::of(text, name);
     kind.validate(text, name)?;
-    rewrite(text, name, kind, notation, schema)
-}
-
-/// Like [`convert`], for a file that need not be valid yet.
-///
-/// # Errors
-/// The file has invalid syntax.
-pub fn rewrite(
-    text: &str,
-    name: &str,
-    kind: FileKind,
-    notation: Notation,
-    schema: Option<&str>,
-) -> Result<String, ScenarioError> {
-    let document = Document::parse(text, name, kind.shape(), &[])?;
-    let (comment, mut data) = (document.opening_comment(), Data::of(document.root(), kind.shape()));
-    Ok(match notation {
-        Notation::Ron => document.to_ron().into_owned(),
-        Notation::Yaml => {
-            let modeline = schema.map_or(String::new(), |schema| format!("# {MODELINE} $schema={schema}\n"));
-            modeline + &marked(&comment, "#") + &yaml(&data)
-        }
-        Notation::Json => {
-            if let Data::Mapping(fields) = &mut data {
-                let notes = [("$schema", schema.unwrap_or_default()), ("$comment", &comment)];
-                let notes = notes.into_iter().filter(|(_, text)| !text.is_empty());
-                fields.splice(..0, notes.map(|(key, text)| (key.into(), Data::Scalar(text.into()))));
-            }
-            serde_json::to_string_pretty(&data).expect("all keys are text") + "\n"
-        }
-    })
-}
-
-fn yaml(data: &Data) -> String {
-    let mut options = serde_saphyr::SerializerOptions::default();
-    (options.compact_list_indent, options.prefer_block_scalars) = (false, false);
-    serde_saphyr::to_string_with_options(data, options).expect("all keys are text")
+    rewrite(text, name, kind.shape(), notation, schema)
 }

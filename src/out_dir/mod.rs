@@ -22,7 +22,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use bugs::explain::story_for_player;
-use checks::histories::{KeyNames, write_jepsen_edn_of, write_json_lines_of};
+use checks::histories::{KeyNames, write_jepsen_edn, write_json_lines};
 use checks::verdict::Verdict;
 use reports::data::{Finding, Run};
 use reports::pages::player::{EngineLocation, Player, PlayerData, Source};
@@ -220,10 +220,10 @@ fn write_history(history: &History, cut: Option<&str>, dir: &Path) -> Result<Vec
     let names = KeyNames::default();
     Ok(vec![
         output::folder::write_with(dir, HISTORY_EDN, |mut out| {
-            write_jepsen_edn_of(history, &names, cut, &mut out)
+            write_jepsen_edn(history, &names, cut, &mut out)
         })?,
         output::folder::write_with(dir, HISTORY_JSON, |mut out| {
-            write_json_lines_of(history, &names, cut, &mut out)
+            write_json_lines(history, &names, cut, &mut out)
         })?,
     ])
 }

@@ -13,7 +13,7 @@ use scenarios::campaigns::manifest::RunManifest;
 use scenarios::campaigns::premises::PremiseFile;
 use scenarios::campaigns::seeds::{SeedShard, Seeds};
 use scenarios::campaigns::{RunKey, RunTable};
-use scenarios::explore::{Explored, LoggedRun};
+use scenarios::explore::{Exploration, LoggedRun};
 use scenarios::format::build_id::build;
 use scenarios::format::error::ScenarioError;
 use scenarios::format::validated::ValidScenario;
@@ -40,7 +40,7 @@ pub struct Merged {
 
 /// The merged result, by kind of job.
 pub enum MergedResult {
-    Exploration(Box<ValidScenario>, Box<Explored>),
+    Exploration(Box<ValidScenario>, Box<Exploration>),
     Comparison(Box<Findings>),
     Sweep(Box<sweep::Findings>),
     Hunt(Box<ValidScenario>, Box<Hunt>),
@@ -276,7 +276,7 @@ fn merge_exploration(
     let seeds = |part| Seeds::of(part, job.seeds.start, job.seeds.clone());
     let mut runs = collector.runs::<LoggedRun>(&job.hashes, seeds)?;
     runs.sort_by_key(|(key, _)| *key);
-    let exploration = Explored::of(&loaded, runs, !collector.require_all);
+    let exploration = Exploration::of(&loaded, runs, !collector.require_all);
     Ok(MergedResult::Exploration(Box::new(loaded), Box::new(exploration)))
 }
 

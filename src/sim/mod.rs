@@ -89,7 +89,7 @@ impl Sim {
         let loaded = self.load(1)?;
         let seeds = Seeds::all(1..count.saturating_add(1));
         let explored = explore(&loaded, &seeds, &mut Campaign::new(0, &(), &NEVER_STOPS));
-        for finding in crate::findings::findings(&loaded, &explored.found) {
+        for finding in crate::findings::findings(&loaded, &explored) {
             determinism::confirm(&finding.capsule).map_err(Error::of)?;
         }
         Ok(Exploration::of(&loaded, explored))

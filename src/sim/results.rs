@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use scenarios::explore::Explored;
+use scenarios::explore;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::Outcome;
 
@@ -14,7 +14,7 @@ pub struct Run {
 
 /// The result of [`Sim::explore`](super::Sim::explore).
 pub struct Exploration {
-    explored: Explored,
+    explored: explore::Exploration,
     caveats: Vec<String>,
 }
 
@@ -63,26 +63,26 @@ impl Run {
 }
 
 impl Exploration {
-    pub(crate) fn of(loaded: &ValidScenario, explored: Explored) -> Exploration {
+    pub(crate) fn of(loaded: &ValidScenario, explored: explore::Exploration) -> Exploration {
         Exploration { caveats: crate::testing::caveats(loaded, &explored), explored }
     }
 
     /// Returns whether the verdicts are those that the scenario expects.
     #[must_use]
     pub fn as_expected(&self) -> bool {
-        self.explored.found.as_expected
+        self.explored.as_expected
     }
 
     /// Returns the seeds that fail a check.
     #[must_use]
     pub fn failing_seeds(&self) -> Vec<u64> {
-        self.explored.found.runs.iter().filter(|run| run.is_failure()).map(|run| run.seed).collect()
+        self.explored.runs.iter().filter(|run| run.is_failure()).map(|run| run.seed).collect()
     }
 
     /// Returns the mean of a metric, if any run has it.
     #[must_use]
     pub fn mean(&self, metric: &str) -> Option<f64> {
-        Some(self.explored.found.metrics.get(metric)?.mean)
+        Some(self.explored.metrics.get(metric)?.mean)
     }
 
     /// Returns the reasons to doubt the verdicts and the metrics.

@@ -63,8 +63,8 @@ fn answered(study: &Study, figures: &[(&str, f64, f64, f64)]) -> Advice {
             let verdict = if row.is_some() { "pass" } else { "fail" }.to_string();
             let (fingerprint, metrics) = (String::new(), metrics.clone().into_iter().collect());
             let world =
-                RunSummary { fingerprint, verdict, as_expected: true, metrics, panic: None, limit: None };
-            worlds.extend(vec![(RunKey { seed, candidate }, world)]);
+                RunSummary { fingerprint, verdict, as_expected: true, metrics, ..RunSummary::default() };
+            worlds.add(vec![(RunKey { seed, candidate }, world)]);
         }
     }
     study.judge(&worlds, false)

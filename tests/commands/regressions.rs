@@ -103,7 +103,7 @@ fn a_printed_test_fails_until_the_mistake_is_gone() {
 fn a_printed_test_names_models_as_rust_does() {
     macro_rules! paths {
         ($($model:ty),+ $(,)?) => {
-            BTreeMap::from([$((<$model as Model>::NAME, format!("squall::{}", stringify!($model)))),+])
+            BTreeMap::from([$((<$model as Model>::NAME, stringify!($model).to_string())),+])
         };
     }
     let paths = paths![

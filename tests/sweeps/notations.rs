@@ -1,12 +1,14 @@
 //! Tests that the library converts to YAML and JSON without loss.
 
+use scenarios::format::schema::FILE_SHAPE;
 use scenarios::format::validated::ValidScenario;
-use squall::conversion::{Notation, convert};
+use scenarios::syntax::rewrite::{Notation, rewrite};
 
 use super::sample;
 
 fn converted(text: &str, notation: Notation) -> String {
-    convert(text, "-", notation, Some("schema.json")).unwrap_or_else(|reason| panic!("{reason}\n{text}"))
+    rewrite(text, "-", FILE_SHAPE, notation, Some("schema.json"))
+        .unwrap_or_else(|reason| panic!("{reason}\n{text}"))
 }
 
 #[test]

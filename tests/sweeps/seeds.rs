@@ -40,7 +40,7 @@ fn check(budget: u64, bounds: RangeInclusive<u64>, jobs: usize) {
         let loaded = load(name, &[]).unwrap_or_else(|error| panic!("{error}"));
         let count = (budget / cost(name, &loaded)).clamp(*bounds.start(), *bounds.end());
         let (seeds, stop) = (Seeds::all(FIRST_SEED..FIRST_SEED + count), AtomicBool::new(false));
-        let found = explore(&loaded, &seeds, &mut Campaign::new(jobs, &(), &stop)).found;
+        let found = explore(&loaded, &seeds, &mut Campaign::new(jobs, &(), &stop));
         runs += found.runs.len();
         let missed = found.runs.iter().filter(|run| !run.result.as_ref().is_ok_and(|run| run.as_expected));
         complaints.extend(missed.map(|run| format!("squall run {name} --seed {}", run.seed)));
@@ -73,7 +73,7 @@ fn every_scenario_goes_as_it_says() {
         let loaded = load(name, &[]).unwrap_or_else(|error| panic!("{error}"));
         let seed = loaded.seed();
         let stop = AtomicBool::new(false);
-        let found = explore(&loaded, &Seeds::all(seed..seed + 1), &mut Campaign::new(2, &(), &stop)).found;
+        let found = explore(&loaded, &Seeds::all(seed..seed + 1), &mut Campaign::new(2, &(), &stop));
         complaints.extend(found.unexpected.iter().map(|reason| format!("{name}: {reason}")));
         complaints.extend(unshown(&loaded, &found));
     }

@@ -97,7 +97,7 @@ pub struct Hunt {
     /// Estimated probability that the next run shows a new coverage feature.
     pub chance_of_new: f64,
     /// For each setting that the hunt changed, the number of runs in which it differed from the scenario.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "settings::read_counts")]
     pub changed: BTreeMap<String, u64>,
     /// The runs that neither passed nor failed, by cause.
     #[serde(default)]

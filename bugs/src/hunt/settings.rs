@@ -1,9 +1,11 @@
 //! The settings that a hunt must keep, and those in which one of its runs differs from the original scenario.
 
+use std::collections::BTreeMap;
+
 use scenarios::format::schema::Scenario;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::knobs::{Knobs, interned, is_set};
-use serde::Serialize;
+use serde::{Deserialize, Deserializer, Serialize};
 use sim_core::faults::{PlannedFault, Trigger};
 use sim_core::{Distribution, SimDuration};
 
@@ -19,7 +21,7 @@ pub(super) const MAX_DELAY: &str = "runtime.max_delay";
 const DURATION: &str = "run.duration";
 const CLIENTS: &str = "clients";
 const FAULTS: &str = "faults";
-const CHANGES: &str = "changes";
+const INTERVENTIONS: &str = "interventions";
 
 /// A setting that a hunt changed for one run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -30,6 +32,15 @@ pub struct Changed {
     pub from: Option<String>,
     /// The run's value, or the appended item if the setting is a list.
     pub to: String,
+}
+
+/// Reads a stored hunt's number of runs for each changed setting. An earlier release calls the interventions `changes`.
+pub(super) fn read_counts<'de, D: Deserializer<'de>>(stored: D) -> Result<BTreeMap<String, u64>, D::Error> {
+    let mut counts = BTreeMap::<String, u64>::deserialize(stored)?;
+    if let Some(runs) = counts.remove("changes") {
+        counts.insert(INTERVENTIONS.into(), runs);
+    }
+    Ok(counts)
 }
 
 /// The settings that no run of a hunt changes.
@@ -161,7 +172,7 @@ pub(super) fn changed_paths(base: &Scenario, run: &Scenario) -> Vec<&'static str
     let lists = [
         (CLIENTS, run.clients.len() > base.clients.len()),
         (FAULTS, run.faults.len() > base.faults.len()),
-        (CHANGES, run.interventions.len() > base.interventions.len()),
+        (INTERVENTIONS, run.interventions.len() > base.interventions.len()),
     ];
     let lists = lists.into_iter().filter_map(|(path, has_grown)| has_grown.then_some(path));
     differences(base, run).into_iter().map(|(path, ..)| path).chain(lists).collect()
@@ -188,7 +199,10 @@ pub(super) fn changed(base: &Scenario, run: &Scenario) -> Vec<Changed> {
     all.extend(run.clients.iter().skip(base.clients.len()).map(|group| added(CLIENTS, group.text())));
     all.extend(run.faults.iter().skip(base.faults.len()).map(|fault| added(FAULTS, fault.text())));
     all.extend(
-        run.interventions.iter().skip(base.interventions.len()).map(|change| added(CHANGES, change.text())),
+        run.interventions
+            .iter()
+            .skip(base.interventions.len())
+            .map(|change| added(INTERVENTIONS, change.text())),
     );
     all
 }

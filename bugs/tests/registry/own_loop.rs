@@ -1,4 +1,4 @@
-//! A model that brings its own event loop, through `Model::FAST`.
+//! A model that brings its own event loop, through `fast_loop`.
 
 use std::cell::Cell;
 

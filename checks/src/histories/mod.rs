@@ -46,7 +46,7 @@ pub use read::{
 };
 pub(crate) use syntax::decimal::{Decimal, as_written};
 pub use syntax::edn::read_value;
-pub use write::{write_jepsen_edn, write_jepsen_edn_of, write_json_lines, write_json_lines_of};
+pub use write::{write_jepsen_edn, write_json_lines};
 
 /// The format of a history file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

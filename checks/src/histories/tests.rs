@@ -284,8 +284,8 @@ proptest! {
     #[test]
     fn a_history_written_reads_back_equal(history in history()) {
         let (mut edn, mut json) = (Vec::new(), Vec::new());
-        write_jepsen_edn(&history, &KeyNames::default(), &mut edn).expect("memory takes all");
-        write_json_lines(&history, &KeyNames::default(), &mut json).expect("memory takes all");
+        write_jepsen_edn(&history, &KeyNames::default(), None, &mut edn).expect("memory takes all");
+        write_json_lines(&history, &KeyNames::default(), None, &mut json).expect("memory takes all");
         let edn = String::from_utf8(edn).expect("text");
         let json = String::from_utf8(json).expect("text");
         prop_assert_eq!(&read(&edn).history, &history, "{}", edn);

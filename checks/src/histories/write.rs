@@ -30,19 +30,11 @@ struct EventWriter<'a, W> {
     first: bool,
 }
 
-/// Writes a history as Jepsen EDN, one map per line.
-///
-/// # Errors
-/// If writing to `out` fails.
-pub fn write_jepsen_edn(history: &History, names: &KeyNames, out: &mut impl Write) -> io::Result<()> {
-    write_jepsen_edn_of(history, names, None, out)
-}
-
 /// Writes a history as Jepsen EDN. If the run ended early, `cut` gives the reason to record in the header.
 ///
 /// # Errors
 /// If writing to `out` fails.
-pub fn write_jepsen_edn_of(
+pub fn write_jepsen_edn(
     history: &History,
     names: &KeyNames,
     cut: Option<&str>,
@@ -55,19 +47,11 @@ pub fn write_jepsen_edn_of(
     write_events(history, names, Style::Edn, out)
 }
 
-/// Writes a history as JSON, one object per line.
-///
-/// # Errors
-/// If writing to `out` fails.
-pub fn write_json_lines(history: &History, names: &KeyNames, out: &mut impl Write) -> io::Result<()> {
-    write_json_lines_of(history, names, None, out)
-}
-
 /// Writes a history as JSON lines. If the run ended early, `cut` gives the reason to record in the header.
 ///
 /// # Errors
 /// If writing to `out` fails.
-pub fn write_json_lines_of(
+pub fn write_json_lines(
     history: &History,
     names: &KeyNames,
     cut: Option<&str>,

@@ -284,6 +284,7 @@ pub struct ObservedAt {
     /// Simulated time, free of clock error.
     pub at: Time,
     /// The inspected node's clock.
+    #[doc(hidden)]
     pub clock: Clock,
 }
 
@@ -337,8 +338,10 @@ pub struct Cluster {
     /// Number of nodes.
     pub nodes: u32,
     /// CPU model of each node: workers, queue and processing costs.
+    #[doc(hidden)]
     pub processor: ProcessorConfig,
     /// Disk model of each node.
+    #[doc(hidden)]
     pub disk: DiskConfig,
     /// Clock error of each node.
     pub clock: ClockConfig,

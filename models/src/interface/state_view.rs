@@ -37,12 +37,14 @@ pub struct StateView<'a> {
 impl<'a> StateView<'a> {
     /// Creates a view that collects only fields, and no text or JSON. It is cheap enough to fill after every step.
     #[must_use]
+    #[doc(hidden)]
     pub fn brief(fields: &'a mut StateSnapshot) -> StateView<'a> {
         StateView { fields, is_full: false, moment: None, text: String::new(), json: None }
     }
 
     /// Creates a view that also collects text and JSON. `moment` is required if the node is up.
     #[must_use]
+    #[doc(hidden)]
     pub fn full(fields: &'a mut StateSnapshot, moment: Option<&'a ObservedAt>) -> StateView<'a> {
         StateView { is_full: true, moment, ..StateView::brief(fields) }
     }
@@ -100,6 +102,7 @@ impl<'a> StateView<'a> {
     /// Returns the text and the JSON, generating them from the fields if the model set no text. If the model shows
     /// nothing, the text is empty and the JSON is `None`.
     #[must_use]
+    #[doc(hidden)]
     pub fn finish(self) -> (String, Option<Value>) {
         if !self.text.is_empty() {
             return (self.text, self.json);

@@ -18,6 +18,7 @@ pub struct Command {
 impl Command {
     /// Encodes the command as part of a record.
     #[inline]
+    #[doc(hidden)]
     pub fn write<S: Sink>(&self, writer: &mut Writer<'_, S>) {
         writer.number(u64::from(self.process));
         writer.number(u64::from(self.serial));
@@ -33,6 +34,7 @@ impl Command {
 
     /// Decodes a command. Returns `None` if the bytes are malformed.
     #[must_use]
+    #[doc(hidden)]
     pub fn read(reader: &mut Reader<'_>) -> Option<Command> {
         Some(Command {
             process: u32::try_from(reader.number()?).ok()?,

@@ -15,7 +15,7 @@ use sim_core::clients::retry::RetryConfig;
 use sim_core::clients::workload::{KeyDistribution, OperationKind, Values};
 use sim_core::engine::WorldConfig;
 use sim_core::engine::nodes::any_node::{AnyConfig, AnyNode};
-use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::policy::backoff::Backoff;
 use sim_core::records::Record;
 use sim_core::{
@@ -59,7 +59,7 @@ pub fn clients(count: u32, rate: f64) -> ClientConfig {
 /// Returns a LAN cluster with disks and ten clients. A run has 8 s of faults, 4 s of recovery, then 2 s in which the
 /// cluster must be healthy. Recovery leaves time for admin actions that faults delayed: each leader removal or transfer
 /// costs an election, about 3 s in total.
-pub fn cluster(raft: Raft, nodes: u32, seed: u64, faults: Vec<FaultSpec>) -> Config {
+pub fn cluster(raft: Raft, nodes: u32, seed: u64, faults: Vec<PlannedFault>) -> Config {
     let cluster = Cluster {
         nodes,
         processor: ProcessorConfig::default(),
@@ -86,17 +86,17 @@ pub fn cluster(raft: Raft, nodes: u32, seed: u64, faults: Vec<FaultSpec>) -> Con
     }
 }
 
-fn often(rate: f64, target: Target, fault: Fault, ms: (u64, u64)) -> FaultSpec {
+fn often(rate: f64, target: Target, fault: Fault, ms: (u64, u64)) -> PlannedFault {
     let rate = Rate::per_second(rate).expect("a rate");
     let mut line =
-        FaultSpec::new(Trigger::Randomly { rate, from: SimDuration::ZERO, until: None }, target, fault);
+        PlannedFault::new(Trigger::Randomly { rate, from: SimDuration::ZERO, until: None }, target, fault);
     line.duration = Some(Distribution::Uniform { min: SimDuration::ms(ms.0), max: SimDuration::ms(ms.1) });
     line.probability = ratio(0.6);
     line
 }
 
 /// Returns network faults: partitions, loss, duplication and reordering.
-pub fn network_chaos() -> Vec<FaultSpec> {
+pub fn network_chaos() -> Vec<PlannedFault> {
     let leader = || Target::Role("leader".into());
     vec![
         often(0.3, leader(), Fault::partition(PartitionShape::Isolate), (200, 2_000)),
@@ -114,7 +114,7 @@ pub fn network_chaos() -> Vec<FaultSpec> {
 }
 
 /// Returns the network faults plus crashes, pauses, slow disks and clock errors.
-pub fn chaos() -> Vec<FaultSpec> {
+pub fn chaos() -> Vec<PlannedFault> {
     let mut faults = network_chaos();
     let crash = |how| Fault::Crash(how);
     let leader = || Target::Role("leader".into());

@@ -3,7 +3,7 @@
 
 use models::consensus::raft::{Action, Admin, MembershipChange, Persistence, Raft, Reads, Snapshots};
 use sim_core::clients::workload::OperationKind;
-use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::{Crash, PartitionShape, Routing, SimDuration, Target};
 
 use crate::common::{Config, Sum, chaos, clients, cluster, network_chaos, not_linearizable, run};
@@ -132,7 +132,7 @@ fn check_leases(seeds: u64) {
     let mut sum = Sum::default();
     for seed in 0..seeds {
         let faults = chaos();
-        let tame = |line: &FaultSpec| !matches!(line.fault, Fault::ClockDrift { .. });
+        let tame = |line: &PlannedFault| !matches!(line.fault, Fault::ClockDrift { .. });
         let faults = faults.into_iter().filter(tame).collect();
         let raft = Raft { reads: Reads::Lease { drift_ppm: 200.0 }, ..Raft::default() };
         sum.add(seed, run(cluster(raft, 5, seed, faults)));
@@ -181,8 +181,8 @@ fn a_lease_beyond_its_bound_is_found() {
             let at = |ms| Trigger::At(SimDuration::ms(ms));
             let slow = Fault::ClockDrift { ppm: -900_000.0 };
             let faults = vec![
-                FaultSpec::new(at(2_000), leader(), slow).lasting(SimDuration::secs(4)),
-                FaultSpec::new(at(3_000), leader(), Fault::partition(PartitionShape::Isolate))
+                PlannedFault::new(at(2_000), leader(), slow).lasting(SimDuration::secs(4)),
+                PlannedFault::new(at(3_000), leader(), Fault::partition(PartitionShape::Isolate))
                     .lasting(SimDuration::secs(2)),
             ];
             let raft = Raft { reads: Reads::Lease { drift_ppm }, check_quorum: false, ..Raft::default() };

@@ -19,7 +19,7 @@ use sim_core::clients::retry::RetryConfig;
 use sim_core::clients::workload::{KeyDistribution, OperationKind, Values};
 use sim_core::engine::WorldConfig;
 use sim_core::env::network::LinkRngScope;
-use sim_core::faults::FaultSpec;
+use sim_core::faults::PlannedFault;
 use sim_core::policy::Layer;
 use sim_core::policy::backoff::Backoff;
 use sim_core::records::Record;
@@ -38,7 +38,7 @@ pub struct Run {
     /// Seconds before the end at which clients stop sending.
     pub drain: u64,
     pub latency: Distribution,
-    pub faults: Vec<FaultSpec>,
+    pub faults: Vec<PlannedFault>,
     pub routing: Routing,
     /// Client policies. With none, clients wait forever.
     pub policies: Vec<Layer>,

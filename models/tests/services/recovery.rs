@@ -1,7 +1,7 @@
 //! Tests of how circuit breakers, outlier ejection and panic thresholds affect a service's recovery from a fault.
 
 use models::services::runtime::caller::balancer::Balancer;
-use sim_core::faults::{FaultSpec, PlannedFault};
+use sim_core::faults::PlannedFault;
 use sim_core::policy::Outcome;
 use sim_core::{Distribution, Rng, SimDuration, Time};
 
@@ -14,7 +14,7 @@ fn answered(calls: &str, services: &str, faults: &[&str], from: u64, until: u64)
     let fault = |text: &&str| {
         options
             .from_str::<PlannedFault>(text)
-            .map(FaultSpec::from)
+            .map(PlannedFault::from)
             .unwrap_or_else(|reason| panic!("{text}: {reason}"))
     };
     let latency = Distribution::Fixed(SimDuration::us(250));
@@ -113,7 +113,7 @@ fn callers_of_a_killed_process_learn_it_at_once() {
         let text = format!(
             "(when: At(\"10s\"), target: Group(\"api\"), fault: {fault}, lasts: Some(Fixed(\"1s\")))"
         );
-        let faults = vec![ron::from_str::<PlannedFault>(&text).map(FaultSpec::from).expect("a fault")];
+        let faults = vec![ron::from_str::<PlannedFault>(&text).map(PlannedFault::from).expect("a fault")];
         let latency = Distribution::Fixed(SimDuration::ms(1));
         let record = Run { faults, latency, drain: 40, ..Run::new(poisson(50.0), 60) }.record(&graph);
         let took = record.history.entries.iter().map(|entry| entry.completed.since(entry.invoked));

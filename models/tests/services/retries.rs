@@ -1,6 +1,6 @@
 //! Tests of retry policies against published experiments.
 
-use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::{Crash, Distribution, Routing, SimDuration, Target};
 
 use crate::services::{Run, close, mark, poisson, success, total};
@@ -113,7 +113,7 @@ fn adaptive_throttling_lets_k_times_through_what_is_accepted() {
 fn metastable(rate: f64, outage: Fault) -> (f64, f64) {
     let graph = "(users: (calls: [(to: \"db\", policies: [Retry((attempts: 2)), Timeout(\"1s\")])]), window: Some(\"1s\"),
         services: { \"db\": (workers: 15, steps: [Work(Fixed(\"50ms\"))]) })";
-    let outage = FaultSpec::new(Trigger::At(SimDuration::secs(30)), Target::Group("db".into()), outage);
+    let outage = PlannedFault::new(Trigger::At(SimDuration::secs(30)), Target::Group("db".into()), outage);
     let faults = vec![outage.lasting(SimDuration::secs(10))];
     let record = Run { faults, ..Run::new(poisson(rate), 300) }.record(graph);
     assert!(success(&record, 5, 25) > 0.999, "healthy before the outage");
@@ -149,7 +149,7 @@ fn a_crashed_process_refuses_and_a_dead_link_does_not() {
         (Fault::Crash(Crash::LoseUnsynced), "refused"),
         (Fault::partition(sim_core::PartitionShape::Isolate), "timeout"),
     ] {
-        let line = FaultSpec::new(Trigger::At(SimDuration::secs(5)), Target::Group("s".into()), fault);
+        let line = PlannedFault::new(Trigger::At(SimDuration::secs(5)), Target::Group("s".into()), fault);
         let faults = vec![line.lasting(SimDuration::secs(5))];
         let record = Run { faults, ..Run::new(poisson(10.0), 15) }.record(graph);
         assert!(mark(&record, end) > 20, "{end}: {:?}", record.marks);

@@ -1,6 +1,6 @@
 //! Tests of autoscaling against the Kubernetes documentation: instance counts over time, and which calls succeed.
 
-use sim_core::faults::{FaultSpec, PlannedFault};
+use sim_core::faults::PlannedFault;
 use sim_core::records::Record;
 use sim_core::{Distribution, Load, SimDuration};
 
@@ -14,7 +14,7 @@ fn record(load: Load, seconds: u64, service: &str, autoscale: &str, faults: &[&s
     );
     let fault = |text: &&str| {
         ron::from_str::<PlannedFault>(text)
-            .map(FaultSpec::from)
+            .map(PlannedFault::from)
             .unwrap_or_else(|reason| panic!("{text}: {reason}"))
     };
     let faults = faults.iter().map(fault).collect();

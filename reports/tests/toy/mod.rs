@@ -9,7 +9,7 @@ use sim_core::clients::retry::RetryConfig;
 use sim_core::clients::workload::{KeyDistribution, OperationKind, Values};
 use sim_core::engine::WorldConfig;
 use sim_core::env::network::LinkRngScope;
-use sim_core::faults::FaultSpec;
+use sim_core::faults::PlannedFault;
 use sim_core::policy::backoff::Backoff;
 use sim_core::records::Record;
 use sim_core::{
@@ -198,7 +198,7 @@ pub struct Setting {
     /// Operations per second for each of five clients, or 0 for no clients.
     pub rate: f64,
     /// Faults to inject.
-    pub faults: Vec<FaultSpec>,
+    pub faults: Vec<PlannedFault>,
 }
 
 /// Runs the toy protocol and returns the record.

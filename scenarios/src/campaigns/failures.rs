@@ -29,7 +29,7 @@ impl Failures {
                 own.first_seed.get_or_insert(key.seed);
             }
             let is_undecided =
-                run.summary.panic.is_some() || run.undecided_checks.iter().any(|name| checks.counts(name));
+                run.panic.is_some() || run.undecided_checks.iter().any(|name| checks.counts(name));
             silent[key.candidate] += u64::from(verdict.is_none() && !is_undecided);
         }
         // A run lists some checks only if they fail, such as that of a program's crash.

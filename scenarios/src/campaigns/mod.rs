@@ -39,7 +39,6 @@ use log::Log;
 use manifest::RunManifest;
 use seeds::Seeds;
 
-pub use run_summary::LoggedSummary;
 pub use run_summary::{MARK_PREFIX, RunKey, RunSummary, RunTable};
 
 /// One side of a comparison, or one point of a sweep.

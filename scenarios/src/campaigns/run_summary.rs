@@ -28,7 +28,7 @@ pub struct RunKey {
 }
 
 /// The summary of one run that a comparison stores.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct RunSummary {
     pub fingerprint: String,
     /// The worst verdict of any check, or `panic`.
@@ -43,13 +43,6 @@ pub struct RunSummary {
     /// If the run hit a limit, a message that names the limit and how to raise it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limit: Option<String>,
-}
-
-/// A line of the run log: a summary, with the facts that the released summary lacks.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct LoggedSummary {
-    #[serde(flatten)]
-    pub summary: RunSummary,
     #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "check_name::read_list")]
     pub failed_checks: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "check_name::read_list")]
@@ -65,34 +58,43 @@ pub struct LoggedSummary {
     pub served: Vec<Served>,
 }
 
-impl From<RunSummary> for LoggedSummary {
-    fn from(summary: RunSummary) -> LoggedSummary {
-        LoggedSummary {
-            summary,
-            failed_checks: Vec::new(),
-            passed_checks: Vec::new(),
-            undecided_checks: Vec::new(),
-            caveats: Vec::new(),
-            unbounded: Vec::new(),
-            served: Vec::new(),
-        }
-    }
-}
-
 /// The share of its work that a run may leave unfinished, unless it is overloaded or a compared metric depends on it.
 const UNFINISHED_MAX: f64 = 0.01;
 
-impl LoggedSummary {
+impl RunSummary {
     pub fn has_policy_error(&self) -> bool {
         self.caveats.iter().any(Caveat::is_policy_error)
     }
 
-    /// Returns a metric's value. That of a failure rate is 1 or 0.
-    pub fn value(&self, metric: &str) -> Option<f64> {
-        match FailureRate::of_metric(metric) {
-            Some(checks) => self.fails(checks).map(f64::from),
-            None => self.summary.value(metric).or_else(|| served_value(&self.served, metric)),
+    /// Returns true if a check failed, even if the scenario expects that.
+    #[must_use]
+    pub fn has_failed(&self) -> bool {
+        self.verdict == "fail"
+    }
+
+    /// Returns the verdict and the metrics alone, for a study that judges the run anew.
+    #[must_use]
+    pub fn without_checks(&self) -> RunSummary {
+        RunSummary {
+            fingerprint: self.fingerprint.clone(),
+            verdict: self.verdict.clone(),
+            as_expected: self.as_expected,
+            metrics: self.metrics.clone(),
+            panic: self.panic.clone(),
+            limit: self.limit.clone(),
+            ..RunSummary::default()
         }
+    }
+
+    /// Returns a metric's value. That of a failure rate is 1 or 0. A mark that never occurred counts as 0, unless the run
+    /// panicked. An error rate is 1 − availability.
+    pub fn value(&self, metric: &str) -> Option<f64> {
+        if let Some(checks) = FailureRate::of_metric(metric) {
+            return self.fails(checks).map(f64::from);
+        }
+        let none = (metric.starts_with(MARK_PREFIX) && !self.metrics.is_empty()).then_some(0.0);
+        let stored = value_of(metric, |name| self.metrics.get(name).copied());
+        stored.or(none).or_else(|| served_value(&self.served, metric))
     }
 
     /// Returns one measure of the service at an entry point, or of all operations.
@@ -113,7 +115,7 @@ impl LoggedSummary {
         let is_among = |names: &[String]| names.iter().any(|name| checks.counts(name));
         let has_failed = is_among(&self.failed_checks);
         // A scenario may expect a check to have no verdict.
-        let is_open = is_among(&self.undecided_checks) && !self.summary.as_expected;
+        let is_open = is_among(&self.undecided_checks) && !self.as_expected;
         (has_failed || is_among(&self.passed_checks) && !is_open).then_some(has_failed)
     }
 
@@ -161,22 +163,6 @@ impl LoggedSummary {
 pub const ERROR_RATE: &str = "error_rate";
 pub const AVAILABILITY: &str = "availability";
 
-impl RunSummary {
-    /// Returns true if a check failed, even if the scenario expects that.
-    #[must_use]
-    pub fn has_failed(&self) -> bool {
-        self.verdict == "fail"
-    }
-
-    /// Returns a metric's value. A mark that never occurred counts as 0, unless the run panicked. Error rates are
-    /// computed as 1 − availability.
-    #[must_use]
-    pub fn value(&self, metric: &str) -> Option<f64> {
-        let none = (metric.starts_with(MARK_PREFIX) && !self.metrics.is_empty()).then_some(0.0);
-        value_of(metric, |name| self.metrics.get(name).copied()).or(none)
-    }
-}
-
 /// Returns a metric that is `stored`, or an error rate that follows from one.
 pub fn value_of(metric: &str, stored: impl Fn(&str) -> Option<f64>) -> Option<f64> {
     match metric.strip_prefix(ERROR_RATE) {
@@ -197,8 +183,22 @@ pub(crate) fn unbounded_metrics(outcome: &Outcome) -> Vec<String> {
 }
 
 impl Summarize for RunSummary {
-    fn of(outcome: Outcome) -> RunSummary {
+    fn of(mut outcome: Outcome) -> RunSummary {
+        let names = |has: fn(&Verdict) -> bool| {
+            outcome
+                .checks
+                .iter()
+                .filter(|check| has(&check.verdict))
+                .map(|check| check.name.clone())
+                .collect()
+        };
         let verdict = outcome.verdict().to_string();
+        let failed_checks = names(Verdict::is_fail);
+        let passed_checks = names(|verdict| *verdict == Verdict::Pass);
+        let undecided_checks = names(|verdict| matches!(verdict, Verdict::Unknown(_)));
+        let unbounded = unbounded_metrics(&outcome);
+        let served = if outcome.metrics.is_empty() { Vec::new() } else { Served::of(&outcome.record) };
+        let caveats = std::mem::take(&mut outcome.caveats);
         let marks =
             outcome.record.marks.iter().map(|(name, count)| (format!("{MARK_PREFIX}{name}"), *count as f64));
         let metrics = outcome.metrics.iter().filter(|(_, v)| v.is_finite()).map(|(k, v)| (k.clone(), *v));
@@ -210,43 +210,6 @@ impl Summarize for RunSummary {
             metrics: metrics.chain(marks).collect(),
             panic: None,
             limit,
-        }
-    }
-
-    fn panicked(message: String) -> RunSummary {
-        RunSummary {
-            fingerprint: String::new(),
-            verdict: "panic".into(),
-            as_expected: false,
-            metrics: BTreeMap::new(),
-            panic: Some(message),
-            limit: None,
-        }
-    }
-
-    fn is_failure(&self) -> bool {
-        !self.as_expected
-    }
-}
-
-impl Summarize for LoggedSummary {
-    fn of(mut outcome: Outcome) -> LoggedSummary {
-        let names = |has: fn(&Verdict) -> bool| {
-            outcome
-                .checks
-                .iter()
-                .filter(|check| has(&check.verdict))
-                .map(|check| check.name.clone())
-                .collect()
-        };
-        let failed_checks = names(Verdict::is_fail);
-        let passed_checks = names(|verdict| *verdict == Verdict::Pass);
-        let undecided_checks = names(|verdict| matches!(verdict, Verdict::Unknown(_)));
-        let unbounded = unbounded_metrics(&outcome);
-        let served = if outcome.metrics.is_empty() { Vec::new() } else { Served::of(&outcome.record) };
-        let caveats = std::mem::take(&mut outcome.caveats);
-        LoggedSummary {
-            summary: RunSummary::of(outcome),
             failed_checks,
             passed_checks,
             undecided_checks,
@@ -256,19 +219,19 @@ impl Summarize for LoggedSummary {
         }
     }
 
-    fn panicked(message: String) -> LoggedSummary {
-        RunSummary::panicked(message).into()
+    fn panicked(message: String) -> RunSummary {
+        RunSummary { verdict: "panic".into(), panic: Some(message), ..RunSummary::default() }
     }
 
     fn is_failure(&self) -> bool {
-        self.summary.is_failure()
+        !self.as_expected
     }
 }
 
 /// Summaries of finished runs, ordered by seed and candidate regardless of completion order.
 #[derive(Clone, Debug, Default)]
 pub struct RunTable {
-    pub(super) table: BTreeMap<RunKey, LoggedSummary>,
+    pub(super) table: BTreeMap<RunKey, RunSummary>,
     /// For each candidate of a comparison, the safety checks that its scenario expects to hold.
     pub promises: Vec<Vec<String>>,
 }
@@ -285,24 +248,16 @@ impl RunTable {
 
     #[must_use]
     pub fn get(&self, key: RunKey) -> Option<&RunSummary> {
-        self.logged(key).map(|run| &run.summary)
-    }
-
-    pub fn logged(&self, key: RunKey) -> Option<&LoggedSummary> {
         self.table.get(&key)
     }
 
-    pub fn extend(&mut self, more: Vec<(RunKey, RunSummary)>) {
-        self.table.extend(more.into_iter().map(|(key, summary)| (key, summary.into())));
-    }
-
-    pub fn add(&mut self, more: Vec<(RunKey, LoggedSummary)>) {
+    pub fn add(&mut self, more: Vec<(RunKey, RunSummary)>) {
         self.table.extend(more);
     }
 
     /// Iterates over the runs, each with the names of its failed checks.
     pub fn iter(&self) -> impl Iterator<Item = (RunKey, &RunSummary, &[String])> + Clone {
-        self.table.iter().map(|(key, run)| (*key, &run.summary, run.failed_checks.as_slice()))
+        self.table.iter().map(|(key, run)| (*key, run, run.failed_checks.as_slice()))
     }
 
     /// Returns the highest seed in the table plus one, or 0 if the table is empty.
@@ -328,7 +283,7 @@ impl RunTable {
     /// Returns the message of the first run that a custom policy has ended.
     #[must_use]
     pub fn policy_error(&self) -> Option<&str> {
-        let has_error = |key: RunKey| self.logged(key).is_some_and(LoggedSummary::has_policy_error);
+        let has_error = |key: RunKey| self.get(key).is_some_and(RunSummary::has_policy_error);
         self.limited().find(|(key, _)| has_error(*key)).map(|(_, reason)| reason)
     }
 
@@ -340,7 +295,7 @@ impl RunTable {
     /// Returns one run's value of `metric`, which may be a failure rate.
     #[must_use]
     pub fn value(&self, key: RunKey, metric: &str) -> Option<f64> {
-        self.logged(key)?.value(metric)
+        self.get(key)?.value(metric)
     }
 
     /// Returns a candidate's value of `metric` for each seed, or `None` if any run lacks it.

@@ -8,26 +8,16 @@ use crate::runner::failure::FailureId;
 
 /// The result of a check that failed or was inconclusive.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-#[serde(from = "StoredCheck")]
 pub struct FailedCheck {
+    #[serde(deserialize_with = "check_name::read")]
     pub name: String,
     /// `fail` or `unknown`.
     pub verdict: String,
-    /// The kind of violation. `None` unless the check failed.
+    /// The kind of violation. `None` unless the check failed, and in the log of an earlier release.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub anomaly: Option<String>,
     /// The check's explanation of its verdict.
     pub detail: String,
-}
-
-/// A [`FailedCheck`] in a run log of any release.
-#[derive(Deserialize)]
-struct StoredCheck {
-    #[serde(deserialize_with = "check_name::read")]
-    name: String,
-    verdict: String,
-    anomaly: Option<String>,
-    detail: String,
 }
 
 impl FailedCheck {
@@ -49,19 +39,9 @@ impl FailedCheck {
     /// Returns `None` if the check was inconclusive.
     #[must_use]
     pub fn failure(&self) -> Option<FailureId> {
-        Some(FailureId::new(&self.name, self.anomaly.as_deref()?))
-    }
-}
-
-impl From<StoredCheck> for FailedCheck {
-    fn from(StoredCheck { name, verdict, anomaly, detail }: StoredCheck) -> FailedCheck {
-        let mut check = FailedCheck { name, verdict, anomaly, detail };
         // In a log without the field, the anomaly is at most the start of the detail.
-        if check.is_fail() && check.anomaly.is_none() {
-            let (anomaly, _) = check.detail.split_once(": ").unwrap_or_default();
-            check.anomaly = Some(anomaly.into());
-        }
-        check
+        let (in_detail, _) = self.detail.split_once(": ").unwrap_or_default();
+        self.is_fail().then(|| FailureId::new(&self.name, self.anomaly.as_deref().unwrap_or(in_detail)))
     }
 }
 

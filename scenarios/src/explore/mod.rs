@@ -137,6 +137,12 @@ pub struct Exploration {
     pub unexpected: Vec<String>,
     /// True if the exploration was interrupted before all seeds had run.
     pub stopped: bool,
+    pub caveats: CaveatTally,
+    pub properties: PropertyTally,
+    /// For each metric, the number of runs in which it has no upper bound, if any.
+    pub unbounded: IndexMap<String, u64>,
+    /// The failures behind those that have ended the runs.
+    pub hidden: Vec<HiddenFailure>,
 }
 
 impl Exploration {
@@ -153,14 +159,16 @@ impl Exploration {
         mark_coverage(self.summaries().map(|(_, summary)| &summary.marks))
     }
 
-    /// Returns the JSON document that `explore --json` prints, without its caveats.
+    /// Returns the JSON document that `explore --json` prints.
     #[must_use]
     pub fn to_json(&self) -> Value {
-        let failures: Vec<Value> = self.runs.iter().flat_map(|run| self.failures(run)).collect();
+        let hidden = self.hidden.iter().map(|failure| json!(failure));
+        let failures: Vec<Value> =
+            self.runs.iter().flat_map(|run| self.failures(run)).chain(hidden).collect();
         let undecided: Vec<u64> =
             self.summaries().filter(|(_, s)| s.verdict == "unknown").map(|(seed, _)| seed).collect();
         let (behaviours, chance_of_new) = self.behaviours();
-        json!({
+        let mut document = json!({
             "schema": 1,
             "scenario": self.scenario,
             "scenario_hash": self.scenario_hash,
@@ -178,7 +186,26 @@ impl Exploration {
             "chance_of_new": chance_of_new,
             "metrics": self.metrics,
             "fingerprint": self.fingerprint.to_string(),
-        })
+            "caveats": self.caveats.to_json(),
+        });
+        if !self.unbounded.is_empty() {
+            document["unbounded"] = json!(self.unbounded);
+        }
+        self.properties.add_to(&mut document);
+        document
+    }
+
+    /// Returns whether a run has had a failure behind which [`Exploration::look_behind`] would search.
+    #[must_use]
+    pub fn may_hide_failures(&self) -> bool {
+        self.summaries()
+            .any(|(_, run)| !run.failed.is_empty() && ignorable(run.marks.keys()).next().is_some())
+    }
+
+    /// Fills `hidden`, with further runs.
+    pub fn look_behind(&mut self, loaded: &ValidScenario, jobs: usize, stop: &AtomicBool) {
+        self.hidden =
+            hidden::behind(loaded, self.summaries().map(|(seed, run)| (seed, &run.marks)), jobs, stop);
     }
 
     /// Returns a JSON entry for each failure in `run`, including the replay command.
@@ -211,14 +238,21 @@ impl Exploration {
         self.runs.iter().filter_map(|run| run.result.as_ref().ok().map(|summary| (run.seed, summary)))
     }
 
-    fn properties(&self, loaded: &ValidScenario) -> PropertyTally {
+    fn tally_properties(&self, loaded: &ValidScenario) -> PropertyTally {
         let mut tally = PropertyTally::default();
         self.summaries().for_each(|(_, run)| tally.add(&loaded.scenario.model, run.marks.keys()));
         tally
     }
 
     /// Aggregates `runs`, which must be sorted by seed so that the result does not depend on the thread count.
-    pub(crate) fn of(loaded: &ValidScenario, runs: Vec<SeedRun>, stopped: bool) -> Exploration {
+    pub fn of(loaded: &ValidScenario, runs: Vec<(RunKey, LoggedRun)>, stopped: bool) -> Exploration {
+        let mut caveats = CaveatTally::default();
+        runs.iter().for_each(|(key, run)| caveats.add(key.seed, None, &run.caveats));
+        let mut unbounded: IndexMap<String, u64> = IndexMap::new();
+        for name in runs.iter().flat_map(|(_, run)| &run.unbounded) {
+            *unbounded.entry(name.clone()).or_default() += 1;
+        }
+        let runs = runs.into_iter().map(|(key, run)| run.into_seed_run(key.seed)).collect();
         let mut exploration = Exploration {
             scenario: loaded.name.clone(),
             scenario_hash: loaded.hash.clone(),
@@ -231,6 +265,10 @@ impl Exploration {
             as_expected: true,
             unexpected: Vec::new(),
             stopped,
+            caveats,
+            properties: PropertyTally::default(),
+            unbounded,
+            hidden: Vec::new(),
         };
         let mut values: IndexMap<String, Vec<f64>> = IndexMap::new();
         let mut marks: IndexMap<String, u64> = IndexMap::new();
@@ -250,6 +288,7 @@ impl Exploration {
             values.into_iter().filter_map(|(name, values)| Some((name, Summary::of(values)?))).collect();
         exploration.marks = marks;
         exploration.fingerprint = fingerprint;
+        exploration.properties = exploration.tally_properties(loaded);
         exploration.check_expectations(loaded);
         exploration
     }
@@ -300,7 +339,7 @@ impl Exploration {
         {
             unexpected.push(format!("{check} failed in {failed} of {runs} runs ({reason})"));
         }
-        let missing = self.properties(loaded).unsatisfied().count();
+        let missing = self.properties.unsatisfied().count();
         // A failure ends its run, perhaps before the run could satisfy a property.
         if missing > 0 && self.failed() == 0 {
             unexpected.push(format!("no run satisfied {missing} of the test's properties"));
@@ -329,68 +368,12 @@ impl SeedRun {
     }
 }
 
-/// An exploration with the caveats of its runs.
-#[derive(Clone, Debug)]
-pub struct Explored {
-    pub found: Exploration,
-    pub caveats: CaveatTally,
-    pub properties: PropertyTally,
-    /// For each metric, the number of runs in which it has no upper bound, if any.
-    pub unbounded: IndexMap<String, u64>,
-    /// The failures behind those that have ended the runs.
-    pub hidden: Vec<HiddenFailure>,
-}
-
-impl Explored {
-    /// Aggregates `runs`, which must be sorted by seed.
-    pub fn of(loaded: &ValidScenario, runs: Vec<(RunKey, LoggedRun)>, stopped: bool) -> Explored {
-        let mut caveats = CaveatTally::default();
-        runs.iter().for_each(|(key, run)| caveats.add(key.seed, None, &run.caveats));
-        let mut unbounded: IndexMap<String, u64> = IndexMap::new();
-        for name in runs.iter().flat_map(|(_, run)| &run.unbounded) {
-            *unbounded.entry(name.clone()).or_default() += 1;
-        }
-        let runs = runs.into_iter().map(|(key, run)| run.into_seed_run(key.seed)).collect();
-        let found = Exploration::of(loaded, runs, stopped);
-        Explored { properties: found.properties(loaded), found, caveats, unbounded, hidden: Vec::new() }
-    }
-
-    /// Returns whether a run has had a failure behind which [`Explored::look_behind`] would search.
-    #[must_use]
-    pub fn may_hide_failures(&self) -> bool {
-        self.found
-            .summaries()
-            .any(|(_, run)| !run.failed.is_empty() && ignorable(run.marks.keys()).next().is_some())
-    }
-
-    /// Fills `hidden`, with further runs.
-    pub fn look_behind(&mut self, loaded: &ValidScenario, jobs: usize, stop: &AtomicBool) {
-        self.hidden =
-            hidden::behind(loaded, self.found.summaries().map(|(seed, run)| (seed, &run.marks)), jobs, stop);
-    }
-
-    /// Returns the JSON document that `explore --json` prints.
-    #[must_use]
-    pub fn to_json(&self) -> Value {
-        let mut document = self.found.to_json();
-        document["caveats"] = self.caveats.to_json();
-        if let Some(failures) = document["failures"].as_array_mut() {
-            failures.extend(self.hidden.iter().map(|failure| json!(failure)));
-        }
-        if !self.unbounded.is_empty() {
-            document["unbounded"] = json!(self.unbounded);
-        }
-        self.properties.add_to(&mut document);
-        document
-    }
-}
-
 /// Runs a scenario once per seed. If the campaign is interrupted, returns the runs finished so far.
 #[must_use]
-pub fn explore(loaded: &ValidScenario, seeds: &Seeds, campaign: &mut Campaign) -> Explored {
+pub fn explore(loaded: &ValidScenario, seeds: &Seeds, campaign: &mut Campaign) -> Exploration {
     let runs = campaign.run_all::<LoggedRun>(&[(0, loaded)], seeds);
     let stopped = (runs.len() as u64) < seeds.count();
-    Explored::of(loaded, runs, stopped)
+    Exploration::of(loaded, runs, stopped)
 }
 
 impl SeedSummary {
@@ -432,7 +415,7 @@ mod tests {
     fn one_thread_and_three_give_the_same_bytes() {
         let loaded = load("solo/restart", &[]).expect("a scenario");
         let text = |jobs| {
-            let found = explore(&loaded, &Seeds::all(1..9), &mut Campaign::new(jobs, &(), &GO)).found;
+            let found = explore(&loaded, &Seeds::all(1..9), &mut Campaign::new(jobs, &(), &GO));
             serde_json::to_string(&found.to_json()).expect("JSON")
         };
         assert_eq!(text(1), text(3));
@@ -449,7 +432,6 @@ mod tests {
                 run(scenario, seed, &RunOptions::default())
             },
         );
-        let runs = runs.into_iter().map(|(key, ended)| ended.into_seed_run(key.seed)).collect();
         let found = Exploration::of(&loaded, runs, false);
         assert_eq!((found.runs.len(), found.failed(), found.as_expected), (5, 1, false));
         let failure = &found.to_json()["failures"][0];
@@ -472,7 +454,7 @@ mod tests {
         }
         let loaded = load("solo/restart", &[]).expect("a scenario");
         let after = After(AtomicBool::new(false), AtomicU64::new(0));
-        let found = explore(&loaded, &Seeds::all(1..u64::MAX), &mut Campaign::new(1, &after, &after.0)).found;
+        let found = explore(&loaded, &Seeds::all(1..u64::MAX), &mut Campaign::new(1, &after, &after.0));
         assert!(found.stopped);
         assert_eq!(found.runs.iter().map(|run| run.seed).collect::<Vec<_>>(), [1, 2]);
     }

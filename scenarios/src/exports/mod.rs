@@ -251,6 +251,6 @@ fn jepsen(run: &mut Run<'_>, mut out: &mut dyn Write) -> io::Result<Record> {
             "the history leaves out {earlier} operations before --from; a checker may report reads of their writes as violations"
         ));
     }
-    write_jepsen_edn(&record.history, &KeyNames::default(), &mut out)?;
+    write_jepsen_edn(&record.history, &KeyNames::default(), None, &mut out)?;
     Ok(record)
 }

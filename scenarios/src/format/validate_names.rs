@@ -14,7 +14,7 @@ use crate::format::schema::{CheckSpec, Scenario, Stop};
 pub(crate) fn validate(scenario: &Scenario, words: &Vocabulary) -> Result<(), UndefinedName> {
     check_groups_of_roles(scenario, words)?;
     check_roles_of_parts(scenario, words)?;
-    words.check_plan(&scenario.fault_specs())?;
+    words.check_plan(&scenario.fault_plan())?;
     match &scenario.run.stop {
         Some(Stop::Mark(name) | Stop::Times(name, _) | Stop::All(name)) => {
             words.check_mark("run.stop", name)?;
@@ -34,7 +34,7 @@ pub(crate) fn validate(scenario: &Scenario, words: &Vocabulary) -> Result<(), Un
 
 /// Checks the group in each target of the form `Role("group/role")`.
 fn check_groups_of_roles(scenario: &Scenario, words: &Vocabulary) -> Result<(), UndefinedName> {
-    for (i, fault) in scenario.fault_specs().iter().enumerate() {
+    for (i, fault) in scenario.fault_plan().iter().enumerate() {
         let (Target::Role(target) | Target::NotRole(target)) = &fault.target else { continue };
         let Some((group, _)) = words.split_role(target) else { continue };
         let groups = scenario.model.get().runnable().erased_groups(&scenario.cluster.machines());
@@ -63,7 +63,7 @@ fn check_roles_of_parts(scenario: &Scenario, words: &Vocabulary) -> Result<(), U
         let message = format!("no node of {owner} has the role \"{role}\"; there are: {list}");
         Err(UndefinedName { error: ConfigError { path, message }, names })
     };
-    for (i, fault) in scenario.fault_specs().iter().enumerate() {
+    for (i, fault) in scenario.fault_plan().iter().enumerate() {
         if let Target::Role(target) | Target::NotRole(target) = &fault.target {
             let (group, role) =
                 words.split_role(target).map_or((None, target.as_str()), |(group, role)| (Some(group), role));

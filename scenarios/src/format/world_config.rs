@@ -255,9 +255,7 @@ fn file_path(path: &str) -> String {
     match path.split_once('.') {
         _ if path == "groups" => "cluster".into(),
         _ if path.starts_with("schedule") => "run".into(),
-        Some((group, field)) if group.starts_with("groups[") => {
-            format!("cluster.{}", field.replace("places", "zones"))
-        }
+        Some((group, field)) if group.starts_with("groups[") => format!("cluster.{field}"),
         _ => path.to_string(),
     }
 }

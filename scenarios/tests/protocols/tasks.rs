@@ -88,21 +88,3 @@ fn only_a_saga_shows_the_payment_of_a_failed_order() {
     let verdict = |set: &[&str]| judged("lesson/commit-saga", "linearizable", set, 4).0;
     assert_eq!([verdict(&[]), verdict(&["model.Transactions.protocol=TwoPhase"])], ["fail", "pass"]);
 }
-
-#[test]
-fn the_released_transactions_give_the_same_run() {
-    use scenarios::format::schema::ModelSpec;
-    use scenarios::resolve::load;
-    use scenarios::runner::run;
-    let mut loaded =
-        load("lesson/commit-consensus", &["network.link.duplicate=0.2".into()]).expect("a scenario");
-    let living = run(&loaded, 3, &Default::default()).record.fingerprint;
-    let released = loaded
-        .scenario
-        .model
-        .settings::<models::coordination::transaction::Transactions>()
-        .expect("released settings")
-        .clone();
-    loaded.scenario.model = ModelSpec::new(released);
-    assert_eq!(run(&loaded, 3, &Default::default()).record.fingerprint, living);
-}

@@ -10,7 +10,7 @@ use crate::env::disk::DiskConfig;
 use crate::env::network::link::LinkConfig;
 use crate::env::network::{LinkRngScope, NetworkConfig};
 use crate::env::random::distribution::Distribution;
-use crate::faults::FaultSpec;
+use crate::faults::PlannedFault;
 use crate::faults::target::Names;
 use crate::nodes::Hosting;
 use crate::types::config_error::ConfigError;
@@ -28,7 +28,7 @@ pub struct WorldConfig<C> {
     /// Client groups that generate the load; can be empty.
     pub clients: Vec<ClientConfig>,
     /// Faults to inject.
-    pub faults: Vec<FaultSpec>,
+    pub faults: Vec<PlannedFault>,
     /// Times at which faults heal, clients stop and the run ends.
     pub schedule: Schedule,
     /// Seed that shuffles the order of simultaneous events. With `None`, they are ordered by the node or client that
@@ -50,10 +50,13 @@ pub struct NodeGroup<C> {
     /// Configuration of each node.
     pub config: C,
     /// CPU model of each node.
+    #[doc(hidden)]
     pub processor: ProcessorConfig,
     /// Disk speed.
+    #[doc(hidden)]
     pub disk: DiskConfig,
     /// Clock error.
+    #[doc(hidden)]
     pub clock: ClockConfig,
     /// Zones of the nodes, assigned round-robin. If empty, all zones of the topology are used.
     pub places: Vec<String>,

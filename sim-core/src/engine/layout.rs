@@ -8,7 +8,7 @@ use crate::env::cpu::ProcessorConfig;
 use crate::env::disk::DiskConfig;
 use crate::env::network::NetworkConfig;
 use crate::env::network::topology::{Placement, Topology};
-use crate::faults::FaultSpec;
+use crate::faults::PlannedFault;
 use crate::faults::target::Names;
 use crate::records::{NodeInfo, Record};
 use crate::types::config_error::ConfigError;
@@ -111,7 +111,7 @@ impl Layout<'_> {
         for (i, group) in self.groups.iter().enumerate() {
             let mut zone_ids = Vec::new();
             for (j, name) in group.places.iter().enumerate() {
-                zone_ids.push(resolve_zone(topology, name, || format!("groups[{i}].places[{j}]"))?);
+                zone_ids.push(resolve_zone(topology, name, || format!("groups[{i}].zones[{j}]"))?);
             }
             if zone_ids.is_empty() {
                 zone_ids = (0..count).collect();
@@ -132,7 +132,7 @@ impl Layout<'_> {
 
     /// Validates the whole configuration.
     /// Returns the placement and the names, which validation computes anyway.
-    pub(super) fn validate(&self, faults: &[FaultSpec]) -> Result<(Placement, Names), ConfigError> {
+    pub(super) fn validate(&self, faults: &[PlannedFault]) -> Result<(Placement, Names), ConfigError> {
         let fail = |path: String| move |message: String| ConfigError { path, message };
         if self.node_count() == 0 {
             return Err(fail("groups".into())("a cluster has at least one node".into()));

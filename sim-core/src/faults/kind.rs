@@ -34,8 +34,6 @@ macro_rules! fault_kinds {
                 match name {
                     $(stringify!($fault) => FaultKind::$fault,)*
                     $(stringify!($intervention) => FaultKind::$intervention,)*
-                    // The name in records of earlier releases.
-                    "Unusual" => FaultKind::Buggify,
                     other => FaultKind::Other(other.into()),
                 }
             }

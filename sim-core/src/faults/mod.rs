@@ -9,19 +9,18 @@ pub mod intervention;
 mod kind;
 mod partition;
 pub mod planned;
-mod spec;
 pub mod target;
 mod trigger;
+mod validate_fault;
 pub mod validate_names;
 
 pub use crate::env::disk::Crash;
 pub use fault::{ByzantineMode, Fault, PartitionShape, StallScope};
 pub use kind::{FaultArea, FaultKind};
 pub use planned::PlannedFault;
-pub use spec::FaultSpec;
 pub use target::Target;
 pub use trigger::{Trigger, TriggerCondition, log_matches};
 
 /// The mark (named event) recorded when a fault finds no target. That happens if the targets are already down, if
-/// `keep_up` protects them, or if no node has the targeted role.
+/// `min_running` protects them, or if no node has the targeted role.
 pub const WITHOUT_TARGET: &str = "fault without a target";

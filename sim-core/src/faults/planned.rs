@@ -1,9 +1,9 @@
-//! A fault as written in a scenario file. It is converted into a [`FaultSpec`] when a run starts.
+//! One fault of a plan.
 
 use serde::{Deserialize, Serialize};
 
 use crate::env::random::distribution::Distribution;
-use crate::faults::{Fault, FaultSpec, Target, Trigger, TriggerCondition};
+use crate::faults::{Fault, Target, Trigger, TriggerCondition};
 use crate::types::describe::Describe;
 use crate::types::time::SimDuration;
 use crate::types::units::Ratio;
@@ -56,23 +56,23 @@ impl PlannedFault {
     /// Creates an entry whose fault lasts until all faults heal.
     #[must_use]
     pub fn new(when: Trigger, target: Target, fault: Fault) -> PlannedFault {
-        let FaultSpec { when, target, fault, duration, until, probability, min_running, quiet_period, id } =
-            FaultSpec::new(when, target, fault);
-        PlannedFault { when, target, fault, duration, until, probability, min_running, quiet_period, id }
+        PlannedFault {
+            when,
+            target,
+            fault,
+            duration: None,
+            until: None,
+            probability: Ratio::ONE,
+            min_running: 0,
+            quiet_period: SimDuration::ZERO,
+            id: None,
+        }
     }
 
     /// Sets a fixed duration for the fault.
     #[must_use]
     pub fn lasting(self, span: SimDuration) -> PlannedFault {
         PlannedFault { duration: Some(Distribution::Fixed(span)), ..self }
-    }
-}
-
-impl From<PlannedFault> for FaultSpec {
-    fn from(planned: PlannedFault) -> FaultSpec {
-        let PlannedFault { when, target, fault, duration, until, probability, min_running, quiet_period, id } =
-            planned;
-        FaultSpec { when, target, fault, duration, until, probability, min_running, quiet_period, id }
     }
 }
 

@@ -1,7 +1,7 @@
 //! Validation of the roles, marks and message kinds that a fault plan names. Without it, a misspelled name would
 //! silently target no node or never trigger.
 
-use crate::faults::{Fault, FaultSpec, Target, TriggerCondition};
+use crate::faults::{Fault, PlannedFault, Target, TriggerCondition};
 use crate::policy::failures::FailureKind;
 use crate::types::config_error::ConfigError;
 use crate::types::vocabulary::Vocabulary;
@@ -36,11 +36,12 @@ impl Vocabulary {
     ///
     /// # Errors
     /// Returns the first name that the model does not define.
-    pub fn check_plan(&self, lines: &[FaultSpec]) -> Result<(), UndefinedName> {
+    #[doc(hidden)]
+    pub fn check_plan(&self, lines: &[PlannedFault]) -> Result<(), UndefinedName> {
         lines.iter().enumerate().try_for_each(|(i, line)| self.check_line(&format!("faults[{i}]"), line))
     }
 
-    fn check_line(&self, path: &str, line: &FaultSpec) -> Result<(), UndefinedName> {
+    fn check_line(&self, path: &str, line: &PlannedFault) -> Result<(), UndefinedName> {
         line.when
             .events()
             .iter()
@@ -79,6 +80,7 @@ impl Vocabulary {
 
     /// Splits a fault's target `group/role` into the group and the role. Returns `None` for a plain role.
     #[must_use]
+    #[doc(hidden)]
     pub fn split_role<'t>(&self, target: &'t str) -> Option<(&'t str, &'t str)> {
         target.rsplit_once('/').filter(|_| !self.roles.contains(&target))
     }
@@ -87,6 +89,7 @@ impl Vocabulary {
     ///
     /// # Errors
     /// Fails if no node can have this role.
+    #[doc(hidden)]
     pub fn check_role(&self, path: &str, name: &str) -> Result<(), UndefinedName> {
         require_known(path, name, "has the role", self.roles.iter())
     }
@@ -95,6 +98,7 @@ impl Vocabulary {
     ///
     /// # Errors
     /// Fails if neither nodes nor clients record this mark.
+    #[doc(hidden)]
     pub fn check_mark(&self, path: &str, name: &str) -> Result<(), UndefinedName> {
         require_known(path, name, "makes the mark", self.marks.iter().chain(&CLIENT_MARKS))
     }

@@ -261,6 +261,7 @@ impl<M, T> Context<'_, M, T> {
     /// # Panics
     /// The next access to the file panics if `owed` does not generate exactly `len` bytes.
     #[inline]
+    #[doc(hidden)]
     pub fn append_later<O: LazyBytes + Send + Sync + 'static>(
         &mut self,
         file: FileId,

@@ -20,6 +20,7 @@ pub struct Status {
 
 /// A side effect that a handler emits and the engine then executes.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub enum Effect<M, T> {
     /// Send a message to a node, possibly the sender itself.
     Send {
@@ -66,8 +67,10 @@ pub enum Effect<M, T> {
     /// Show a line of the node's own log.
     Log(String),
     /// Add a fact to the audit trail.
+    #[doc(hidden)]
     Audit(Fact),
     /// Report an event of the node's own machine.
+    #[doc(hidden)]
     Machine(Box<MachineEvent>),
 }
 

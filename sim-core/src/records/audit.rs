@@ -164,6 +164,7 @@ impl Fact {
 
 impl Record {
     /// Appends a fact to the audit trail.
+    #[doc(hidden)]
     pub fn add_fact(&mut self, fact: Fact, at: Time, node: Peer) {
         self.audit_trail.push(RecordedFact { fact, at, node });
     }

@@ -52,6 +52,7 @@ impl Injection {
 
     /// Creates an injection of the plan's first fault that has an effect and no details.
     #[must_use]
+    #[doc(hidden)]
     pub fn new(fault: FaultKind, at: Time, until: Option<Time>, targets: Vec<Peer>) -> Injection {
         Injection {
             at,
@@ -76,6 +77,7 @@ impl Injection {
 
     /// Returns the fault as the plan states it.
     #[must_use]
+    #[doc(hidden)]
     pub fn planned(&self) -> Option<&Fault> {
         if let Some(FaultParameters::Planned(fault)) = &self.parameters { Some(fault) } else { None }
     }

@@ -164,6 +164,7 @@ pub struct DeadlockReport {
 pub struct Unready {
     pub node: Peer,
     /// Time after the last fault in which it must become ready.
+    #[doc(hidden)]
     pub limit: SimDuration,
     pub reason: String,
     /// The last lines that it has written.
@@ -246,6 +247,7 @@ impl Record {
     }
 
     /// Notes that the run ended early. The result is also the record's violation.
+    #[doc(hidden)]
     pub fn set_abort(&mut self, abort: Abort, at: Time, node: Peer, detail: String) -> Violation {
         let violation = Violation { at, node, property: stored::property_of(&abort), detail };
         (self.abort, self.violation) = (Some(abort), Some(violation.clone()));

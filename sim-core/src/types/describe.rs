@@ -46,8 +46,10 @@ pub enum Shape {
     /// A tuple. Empty for a unit variant.
     Tuple(&'static [Shape]),
     /// The named fields of an enum variant.
+    #[doc(hidden)]
     Fields(&'static [Member]),
     /// A struct or an enum.
+    #[doc(hidden)]
     Named(fn() -> Description),
 }
 
@@ -63,6 +65,7 @@ pub struct Description {
     /// True if the members are enum variants rather than fields.
     pub is_enum: bool,
     /// The type's fields or variants.
+    #[doc(hidden)]
     pub members: Cow<'static, [Member]>,
 }
 
@@ -228,6 +231,7 @@ impl Shape {
 
     /// Returns the description of the struct or enum, after unwrapping all options and lists.
     #[must_use]
+    #[doc(hidden)]
     pub fn description(self) -> Option<Description> {
         if let Shape::Named(describe) = self.item() { Some(describe()) } else { None }
     }
@@ -243,6 +247,7 @@ impl Shape {
 
     /// The field or variant with this standard name or alias.
     #[must_use]
+    #[doc(hidden)]
     pub fn member(self, name: &str) -> Option<Member> {
         Member::find(&self.members(), name)
     }

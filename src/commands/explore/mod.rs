@@ -10,7 +10,7 @@ use clap::{Args, ValueHint};
 use scenarios::campaigns::folder::Folder;
 use scenarios::campaigns::log::RUNS;
 use scenarios::campaigns::seeds::{SeedShard, Seeds};
-use scenarios::explore::{Exploration, Explored};
+use scenarios::explore::Exploration;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::replay::command;
 
@@ -71,19 +71,19 @@ pub fn explore(args: &ExploreArgs) -> Result<ExitCode, CliError> {
     let runner = (args.jobs, &meter, stopping);
     let mut campaign = campaign::open(folder.as_ref(), RUNS, runner, |hash| hash == loaded.hash)?;
     let mut result = meter.follow(|| scenarios::explore::explore(&loaded, &seeds, &mut campaign));
-    if let Some(code) = determinism_guard::confirm_exploration(&loaded, &result.found) {
+    if let Some(code) = determinism_guard::confirm_exploration(&loaded, &result) {
         return Ok(code);
     }
     if let Some(folder) = folder.as_ref().filter(|_| part != SeedShard::WHOLE) {
         campaign.close()?;
         let manifest = Manifest::of_exploration(&args.scenario.scenario, &loaded, range, part);
-        return campaign::end_shard(folder, &manifest, result.found.stopped);
+        return campaign::end_shard(folder, &manifest, result.stopped);
     }
     result.look_behind(&loaded, args.jobs, stopping);
     let written =
         campaign::finish(&mut campaign, folder.as_ref(), |out_dir| write_result(out_dir, &loaded, &result));
     print(&loaded, &result, written, Detail::of(args.json, args.all))?;
-    Ok(exit_code(&result.found))
+    Ok(exit_code(&result))
 }
 
 /// Returns the exit code: 3 if a run panicked, 1 if the results are unexpected or incomplete.
@@ -95,16 +95,16 @@ pub fn exit_code(result: &Exploration) -> ExitCode {
 }
 
 /// Writes `explore.json`, `runs.csv` and the exploration's report to `folder`.
-pub fn write_result(folder: &Folder, loaded: &ValidScenario, result: &Explored) -> Result<(), CliError> {
+pub fn write_result(folder: &Folder, loaded: &ValidScenario, result: &Exploration) -> Result<(), CliError> {
     folder.write("explore.json", format!("{:#}\n", result.to_json()).as_bytes())?;
-    tables::write_exploration(folder.path(), &result.found);
+    tables::write_exploration(folder.path(), result);
     charts::write_exploration(loaded, result, folder.path())
 }
 
 /// Prints an exploration as text or JSON.
 pub fn print(
     loaded: &ValidScenario,
-    result: &Explored,
+    result: &Exploration,
     out: Option<&Path>,
     detail: Detail,
 ) -> Result<(), CliError> {
@@ -112,7 +112,7 @@ pub fn print(
         return terminal::print_json(&result.to_json());
     }
     let mut screen = summary(loaded, result, detail == Detail::All);
-    match result.found.runs.iter().find(|run| run.is_failure()) {
+    match result.runs.iter().find(|run| run.is_failure()) {
         Some(run) => screen.suggest_run("why it fails", "diagnose", loaded, run.seed),
         None if loaded.scenario.checks.iter().any(is_hunted) => {
             screen.suggest("rarer bugs", command("hunt", &loaded.name, &loaded.overrides, None));

@@ -7,7 +7,7 @@ use checks::metric::is_per_client;
 use checks::stats::proportion::Proportion;
 use models::interface::external::FAILED;
 use scenarios::catalog::main_metrics::MainMetrics;
-use scenarios::explore::{Exploration, Explored, SeedRun};
+use scenarios::explore::{Exploration, SeedRun};
 use scenarios::format::limits::CHECK;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::replay::command;
@@ -68,8 +68,8 @@ fn undecided(loaded: &ValidScenario, result: &Exploration) -> String {
 }
 
 /// Returns the numbers of runs that failed or are undecided, with the first of them.
-pub fn verdicts(loaded: &ValidScenario, explored: &Explored, all: bool) -> Screen {
-    let Explored { found: result, caveats, properties, .. } = explored;
+pub fn verdicts(loaded: &ValidScenario, result: &Exploration, all: bool) -> Screen {
+    let Exploration { caveats, properties, .. } = result;
     let is_open = |run: &&SeedRun| {
         let failed = run.result.as_ref().map(|summary| summary.failed.as_slice()).unwrap_or_default();
         !failed.is_empty() && !failed.iter().any(|check| check.is_fail())
@@ -91,7 +91,7 @@ pub fn verdicts(loaded: &ValidScenario, explored: &Explored, all: bool) -> Scree
     answer.extend(result.unexpected.iter().map(|reason| format!("  {reason}")));
     answer.extend(result.stopped.then(|| "stopped early: the results cover only the finished runs".into()));
     let evidence = failures(loaded, result, all)
-        + &hidden(explored)
+        + &hidden(result)
         + &at_limits(result)
         + &undecided(loaded, result)
         + &properties.summary();
@@ -139,26 +139,25 @@ fn failures(loaded: &ValidScenario, result: &Exploration, all: bool) -> String {
 }
 
 /// Formats the first run of each failure that an earlier one has hidden.
-fn hidden(explored: &Explored) -> String {
+fn hidden(result: &Exploration) -> String {
     let mut known = BTreeSet::new();
-    let first = explored.hidden.iter().filter(|failure| known.insert(&failure.id));
+    let first = result.hidden.iter().filter(|failure| known.insert(&failure.id));
     first
         .map(|own| format!("  seed {}, later: {}: {}\n    {}\n", own.seed, own.check, own.detail, own.replay))
         .collect()
 }
 
 /// Returns the verdicts, and the distributions of the main metrics or of `all`.
-pub fn summary(loaded: &ValidScenario, explored: &Explored, all: bool) -> Screen {
-    let result = &explored.found;
-    let mut screen = verdicts(loaded, explored, all);
+pub fn summary(loaded: &ValidScenario, result: &Exploration, all: bool) -> Screen {
+    let mut screen = verdicts(loaded, result, all);
     let rates = failure_rates(result);
     if rates.is_empty() {
-        screen.evidence.push(table(loaded, explored, all));
+        screen.evidence.push(table(loaded, result, all));
     } else {
         // The failing seeds come last, beside the commands that explain them.
         let failures = [screen.answer, screen.evidence].concat().join("\n");
         screen.answer = rates;
-        screen.evidence = vec![table(loaded, explored, all), failures];
+        screen.evidence = vec![table(loaded, result, all), failures];
     }
     let plain = result.marks.iter().filter(|(name, _)| loaded.scenario.model.property(name).is_none());
     let marks: Vec<String> = plain.map(|(name, count)| format!("{name} {count}")).collect();
@@ -184,10 +183,9 @@ fn at_limits(result: &Exploration) -> String {
 }
 
 /// Formats the table of metric distributions, omitting per-client metrics and metrics that are always zero.
-fn table(loaded: &ValidScenario, explored: &Explored, all: bool) -> String {
-    let result = &explored.found;
+fn table(loaded: &ValidScenario, result: &Exploration, all: bool) -> String {
     let (zero, other): (Vec<_>, Vec<_>) = result.metrics.iter().partition(|(name, s)| {
-        s.min == 0.0 && s.max == 0.0 && !shows_zero(name, explored.unbounded.contains_key(*name))
+        s.min == 0.0 && s.max == 0.0 && !shows_zero(name, result.unbounded.contains_key(*name))
     });
     let (clients, mut shown): (Vec<_>, Vec<_>) = other.into_iter().partition(|(name, _)| is_per_client(name));
     let mut note = phrases::omitted_note(0, zero.len(), clients.len());
@@ -204,7 +202,7 @@ fn table(loaded: &ValidScenario, explored: &Explored, all: bool) -> String {
     table.row(["metric", "mean ± 95%", "min", "p50", "p90", "p99", "max"]);
     let mut bounds = String::new();
     for (name, own) in shown {
-        if let Some(runs) = explored.unbounded.get(name) {
+        if let Some(runs) = result.unbounded.get(name) {
             bounds += &format!("{name} is only a lower bound in {runs} of {}\n", counted(own.runs, "run"));
         }
         let quantiles =

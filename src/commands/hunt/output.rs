@@ -203,7 +203,7 @@ impl Report<'_> {
     /// Formats the settings that the hunt changed in any run.
     fn changed_settings(&self) -> String {
         // The hunt also counts the runs to which it added faults or changed messages.
-        let is_setting = |path: &str| !matches!(path, "faults" | "changes");
+        let is_setting = |path: &str| !matches!(path, "faults" | "interventions");
         let settings = Vec::from_iter(self.found.changed.iter().filter(|(path, _)| is_setting(path)));
         if !self.all && !settings.is_empty() {
             let parts: IndexSet<&str> =

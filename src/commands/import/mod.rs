@@ -15,11 +15,12 @@ use output::{Kind, Reason, Target};
 use scenarios::format::build_id::program;
 use scenarios::format::escape::{file_argument, quoted};
 use scenarios::format::validated::ValidScenario;
+use scenarios::syntax::rewrite::Notation;
 use serde_json::json;
 use sim_core::types::number::{counted, duration, short, whole};
 
 use crate::cli::error::{CliError, cli_error, file_error};
-use crate::conversion::{Notation, convert};
+use crate::conversion::convert;
 use crate::terminal::table::{Column, Table};
 use crate::terminal::{self, phrases};
 use reading::SamplingArgs;

@@ -5,10 +5,11 @@ use std::process::ExitCode;
 
 use scenarios::format::build_id::program;
 use scenarios::format::escape::{file_argument, visible};
+use scenarios::syntax::rewrite::{Notation, rewrite};
 
 use super::{new_file, write_schema};
 use crate::cli::error::{CliError, file_error};
-use crate::conversion::{FileKind, Notation, rewrite};
+use crate::conversion::FileKind;
 use crate::terminal::{self, phrases};
 
 pub fn from_compose(compose: &Path, path: &Path, notation: Notation) -> Result<ExitCode, CliError> {
@@ -16,7 +17,8 @@ pub fn from_compose(compose: &Path, path: &Path, notation: Notation) -> Result<E
     let translation = import::compose::translate(compose, &current)?;
     let file = new_file(path)?;
     let schema = if notation == Notation::Ron { None } else { Some(write_schema(path, FileKind::Scenario)?) };
-    let text = rewrite(&translation.text, "compose.yaml", FileKind::Scenario, notation, schema.as_deref())?;
+    let text =
+        rewrite(&translation.text, "compose.yaml", FileKind::Scenario.shape(), notation, schema.as_deref())?;
     file.write(&text)?;
     let mut report = format!("{} has the services of {}.\n", path.display(), compose.display());
     for (heading, sentences) in translation.remarks.sections() {

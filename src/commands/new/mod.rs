@@ -16,10 +16,11 @@ use scenarios::format::build_id::program;
 use scenarios::format::escape::file_argument;
 use scenarios::format::library;
 use scenarios::resolve::load;
+use scenarios::syntax::rewrite::Notation;
 
 use crate::cli::error::CliError;
 use crate::commands::show::Format;
-use crate::conversion::{FileKind, Notation, convert, source_text};
+use crate::conversion::{FileKind, convert, source_text};
 use crate::terminal;
 use new_crate::new_crate;
 

@@ -8,7 +8,7 @@ use std::io::Write;
 use std::path::Path;
 use std::process::ExitCode;
 
-use bugs::verify::{VerifyResult, repeat_across_builds};
+use bugs::verify::{VerifyResult, repeat};
 use clap::{Args, ValueHint};
 use scenarios::campaigns::Campaign;
 use scenarios::campaigns::folder::Folder;
@@ -228,8 +228,7 @@ fn verify_folder(args: &ReplayArgs, dir: &Path) -> Result<u8, CliError> {
     }
     let (meter, stopping) = (ProgressMeter::new("runs"), on_ctrl_c()?);
     let mut campaign = Campaign::new(0, &meter, stopping);
-    let found =
-        meter.follow(|| dev_build::with_hint(|| repeat_across_builds(&Folder::to_read(dir), &mut campaign)));
+    let found = meter.follow(|| dev_build::with_hint(|| repeat(&Folder::to_read(dir), &mut campaign)));
     let (found, remeasured) = found?;
     if let Some(first) = remeasured.first() {
         let (count, build) = (remeasured.len(), first.build.as_deref().unwrap_or_default());

@@ -276,17 +276,16 @@ fn run_seeds(
     let stop = on_ctrl_c()?;
     let mut campaign = campaign::open(None, RUNS, (wishes.jobs, &meter, stop), |_| true)?;
     let seeds = Seeds::of(SeedShard::WHOLE, from, from..until);
-    let mut explored = meter.follow(|| scenarios::explore::explore(loaded, &seeds, &mut campaign));
-    explored.look_behind(loaded, wishes.jobs, stop);
-    let result = &explored.found;
+    let mut result = meter.follow(|| scenarios::explore::explore(loaded, &seeds, &mut campaign));
+    result.look_behind(loaded, wishes.jobs, stop);
     let found = findings(loaded, result);
     if let Err(nondeterminism) = found.iter().try_for_each(|finding| determinism::confirm(&finding.capsule)) {
         return Ok(Err(nondeterminism));
     }
     let mut text = if result.as_expected {
-        explore::text::summary(loaded, &explored, false).to_string()
+        explore::text::summary(loaded, &result, false).to_string()
     } else {
-        explore::text::verdicts(loaded, &explored, false).to_string()
+        explore::text::verdicts(loaded, &result, false).to_string()
     };
     let undecided = result
         .runs
@@ -317,7 +316,7 @@ fn run_seeds(
     }
     let has_bug = found.iter().flat_map(|finding| &finding.capsule.check).any(|check| judges(loaded, check));
     let (code, is_passed) = (explore::exit_code(result), result.as_expected && !result.stopped);
-    Ok(Ok((Report { has_bug, ..Report::new(text, explored.to_json(), code, is_passed) }, example)))
+    Ok(Ok((Report { has_bug, ..Report::new(text, result.to_json(), code, is_passed) }, example)))
 }
 
 /// Formats the diagnosis of a broken program, if one has ended the run.

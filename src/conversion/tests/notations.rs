@@ -3,10 +3,11 @@
 use scenarios::format::error::ScenarioError;
 use scenarios::format::library;
 use scenarios::format::validated::ValidScenario;
+use scenarios::syntax::rewrite::Notation;
 use serde_json::json;
 use studies::advise::{Requirements, STARTER};
 
-use crate::conversion::{FileKind, Notation, convert};
+use crate::conversion::{FileKind, convert};
 
 const RON: &str = r#"(
     model: Raft(heartbeat: "40ms"),

@@ -1,8 +1,9 @@
 //! A value in a product's own spelling gives the same scenario as in Squall's.
 
 use scenarios::format::validated::ValidScenario;
+use scenarios::syntax::rewrite::Notation;
 
-use crate::conversion::{Notation, convert};
+use crate::conversion::convert;
 
 /// A model in YAML, with `@` in place of the value. The path to the value, for `--set`.
 type Site = (String, String);

@@ -11,7 +11,7 @@ use reports::pages::write_studies;
 use scenarios::campaigns::caveat_tally::CaveatTally;
 use scenarios::campaigns::{Candidate, RunKey};
 use scenarios::catalog::main_metrics::MainMetrics;
-use scenarios::explore::Explored;
+use scenarios::explore::Exploration;
 use scenarios::format::build_id::program;
 use scenarios::format::escape::{file_argument, quoted};
 use scenarios::format::validated::ValidScenario;
@@ -29,8 +29,7 @@ use crate::commands::limits::metastable::region_name;
 use crate::commands::sweep::points;
 
 /// Writes an exploration's charts and report to `dir`.
-pub fn write_exploration(loaded: &ValidScenario, explored: &Explored, dir: &Path) -> Result<(), CliError> {
-    let found = &explored.found;
+pub fn write_exploration(loaded: &ValidScenario, found: &Exploration, dir: &Path) -> Result<(), CliError> {
     let finished: Vec<_> =
         found.runs.iter().filter_map(|run| Some((run, run.result.as_ref().ok()?))).collect();
     let metric = |name: &String| {
@@ -68,7 +67,7 @@ pub fn write_exploration(loaded: &ValidScenario, explored: &Explored, dir: &Path
         has_checks: loaded.scenario.all_checks().next().is_some(),
         undecided: (found.runs.len() - finished.iter().filter(|(_, run)| run.verdict != "unknown").count())
             as u64,
-        sentences: paragraphs(&explored.caveats).chain(limit).collect(),
+        sentences: paragraphs(&found.caveats).chain(limit).collect(),
     };
     write_studies::write_exploration(&distributions, &doubts, dir).context("cannot write the pictures")?;
     Ok(())

@@ -156,7 +156,7 @@ impl Study {
         let mut kept_runs = RunTable::default();
         for seed in plan.seeds.start..plan.seeds.end.min(worlds.end()) {
             let worlds = kept.iter().enumerate().filter_map(|(candidate, before)| {
-                let world = worlds.logged(RunKey { seed, candidate: *before })?;
+                let world = worlds.get(RunKey { seed, candidate: *before })?;
                 Some((RunKey { seed, candidate }, world.clone()))
             });
             kept_runs.add(worlds.collect());

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use checks::metric::descriptor::Better;
 use checks::metric::services::cost;
-use scenarios::campaigns::{LoggedSummary, RunKey, RunSummary, RunTable};
+use scenarios::campaigns::{RunKey, RunSummary, RunTable};
 use sim_core::SimDuration;
 
 use super::requirements::{
@@ -103,7 +103,7 @@ impl Study {
             let is_missed = |subject: &Subject| !judge.meets(&self.needs, *subject, key.candidate, summary);
             let missed = Subject::ALL.into_iter().filter(is_missed);
             let failed_checks: Vec<String> = missed.map(|subject| subject.field().to_string()).collect();
-            let mut summary = summary.clone();
+            let mut summary = summary.without_checks();
             if summary.panic.is_none() {
                 summary.as_expected = failed_checks.is_empty();
                 summary.verdict = if summary.as_expected { "pass" } else { "fail" }.into();
@@ -111,7 +111,7 @@ impl Study {
             if let Some(cost) = summary.metrics.remove(cost::NAME) {
                 summary.metrics.insert("cost_per_hour".into(), cost / judge.hours(key.candidate));
             }
-            (key, LoggedSummary { failed_checks, ..summary.into() })
+            (key, RunSummary { failed_checks, ..summary })
         };
         let mut runs = RunTable::default();
         runs.add(worlds.iter().map(judged).collect());
@@ -158,7 +158,7 @@ impl Evaluator<'_> {
                 let is_good = |subject: &Subject| self.meets(needs, *subject, candidate, summary);
                 let as_expected = summary.panic.is_none() && Subject::ALL.iter().all(is_good);
                 let verdict = if as_expected { "pass" } else { "fail" }.to_string();
-                judged.extend(vec![(key, RunSummary { as_expected, verdict, ..summary.clone() })]);
+                judged.add(vec![(key, RunSummary { as_expected, verdict, ..summary.without_checks() })]);
             }
         }
         plan.judge(&judged)

@@ -10,7 +10,7 @@ use checks::metric::Metrics;
 use checks::metric::replicas::anomalies;
 use checks::metric::services::cost;
 use scenarios::campaigns::seeds::Seeds;
-use scenarios::campaigns::{Campaign, LoggedSummary, RunKey, RunSummary, RunTable};
+use scenarios::campaigns::{Campaign, RunKey, RunSummary, RunTable};
 use scenarios::format::error::ScenarioError;
 use scenarios::format::limits::{self, ProgressHandle};
 use scenarios::format::schema::{CheckSpec, Scenario};
@@ -48,7 +48,7 @@ pub(super) fn load_test(design: &Design) -> Result<ValidScenario, ScenarioError>
 impl Runner<'_, '_> {
     /// Runs the load test and the failure test of the given candidates. A candidate without a valid load test gets no
     /// results.
-    pub(super) fn test(&mut self, candidates: &[usize]) -> Vec<(RunKey, LoggedSummary)> {
+    pub(super) fn test(&mut self, candidates: &[usize]) -> Vec<(RunKey, RunSummary)> {
         let (seeds, test) = (self.study.plan.seeds.clone(), LoadTest::of(self.requirements));
         let load_seeds = test.seeds_max().min(seeds.end - seeds.start);
         let load_test = |index: &usize| Some((*index, load_test(&self.design(*index)).ok()?));
@@ -63,13 +63,13 @@ impl Runner<'_, '_> {
         ));
         let failure_test = |index: &usize| (*index, &self.study.plan.candidates[*index].loaded);
         let scenarios: Vec<(usize, &ValidScenario)> = candidates.iter().map(failure_test).collect();
-        let failures: Vec<(RunKey, LoggedSummary)> =
+        let failures: Vec<(RunKey, RunSummary)> =
             self.campaign.run_by(&scenarios, &Seeds::all(seeds.clone()), &run_failure_test);
-        let combine = |(key, mut run): (RunKey, LoggedSummary)| {
+        let combine = |(key, run): (RunKey, RunSummary)| {
             let seed = seeds.start + (key.seed - seeds.start) % load_seeds;
             let (_, load_test) = load_tests.iter().find(|(index, _)| *index == key.candidate)?;
-            let load = loads.logged(RunKey { seed, ..key })?;
-            run.summary = self.combine(key.candidate, run.summary, (&load_test.scenario, &load.summary));
+            let load = loads.get(RunKey { seed, ..key })?;
+            let mut run = self.combine(key.candidate, run, (&load_test.scenario, load));
             let is_new = |caveat: &&Caveat| !run.caveats.iter().any(|known| known.is_like(caveat));
             run.caveats.extend(load.caveats.iter().filter(is_new).cloned().collect::<Vec<_>>());
             Some((key, run))
@@ -92,15 +92,14 @@ impl Runner<'_, '_> {
                 run_with_final_reads(loaded, seed, pulse, spacing)
             });
         for (key, mut reading) in readings {
-            let Some(mut run) = worlds.logged(key).cloned() else { continue };
-            let summary = &mut run.summary;
+            let Some(mut summary) = worlds.get(key).cloned() else { continue };
             self.extend_outage(candidate, &mut reading, audited::OUTAGE);
             summary
                 .metrics
                 .extend(reading.metrics.into_iter().filter(|(name, _)| name.starts_with(audited::PREFIX)));
             (summary.panic, summary.limit) =
                 (summary.panic.take().or(reading.panic), summary.limit.take().or(reading.limit));
-            worlds.add(vec![(key, run)]);
+            worlds.add(vec![(key, summary)]);
         }
     }
 

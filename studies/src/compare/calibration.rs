@@ -103,8 +103,8 @@ impl Trial {
                 let metrics: BTreeMap<String, f64> = (0..self.metrics).map(value).collect();
                 let (fingerprint, verdict) = (String::new(), "pass".into());
                 let world =
-                    RunSummary { fingerprint, verdict, as_expected: true, metrics, panic: None, limit: None };
-                known.extend(vec![(RunKey { seed, candidate }, world)]);
+                    RunSummary { fingerprint, verdict, as_expected: true, metrics, ..RunSummary::default() };
+                known.add(vec![(RunKey { seed, candidate }, world)]);
             }
         }
     }

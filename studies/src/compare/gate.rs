@@ -115,16 +115,15 @@ impl Gate {
     /// Returns whether a candidate's run may pass only because of unfinished work. It may leave as much as the baseline's,
     /// unless that leaves the metric without an upper bound.
     fn rests_on_undone_work(&self, found: &Comparison, runs: &RunTable, candidate: usize, seed: u64) -> bool {
-        let [own, base] =
-            [candidate, found.baseline].map(|candidate| runs.logged(RunKey { seed, candidate }));
-        let of_baseline = |seed: &u64| runs.logged(RunKey { seed: *seed, candidate: found.baseline });
+        let [own, base] = [candidate, found.baseline].map(|candidate| runs.get(RunKey { seed, candidate }));
+        let of_baseline = |seed: &u64| runs.get(RunKey { seed: *seed, candidate: found.baseline });
         // A few stragglers decide nothing if the baseline has some too.
         let shares_stragglers =
             || found.seeds.iter().filter_map(of_baseline).any(|run| run.unbounded.contains(&self.metric));
         own.zip(base).is_some_and(|(own, base)| {
             own.is_behind(std::slice::from_ref(&self.metric))
                 && (own.is_behind(&[]) || !shares_stragglers())
-                && own.summary.fingerprint != base.summary.fingerprint
+                && own.fingerprint != base.fingerprint
                 && (own.unfinished_share() > base.unfinished_share() || own.unbounded.contains(&self.metric))
         })
     }
@@ -132,11 +131,11 @@ impl Gate {
     fn evaluate(&self, found: &Comparison, runs: &RunTable, candidate: usize) -> GateResult {
         let value = |seed: u64, candidate| {
             // Ignore runs that hit a limit: their metrics are incomplete.
-            let whole = runs.logged(RunKey { seed, candidate }).filter(|world| world.summary.limit.is_none());
+            let whole = runs.get(RunKey { seed, candidate }).filter(|world| world.limit.is_none());
             whole.and_then(|world| world.value(&self.metric))
         };
         let has_policy_error = |seed: u64| {
-            let pair = [candidate, found.baseline].map(|candidate| runs.logged(RunKey { seed, candidate }));
+            let pair = [candidate, found.baseline].map(|candidate| runs.get(RunKey { seed, candidate }));
             pair.into_iter().flatten().any(|run| run.has_policy_error())
         };
         let (mut values, mut base, mut lacks, mut gains) = (Vec::new(), Vec::new(), 0, 0);

@@ -99,7 +99,7 @@ impl Prober<'_, '_> {
             .chain([Aspect::FullReplies.metric(None)])
             .collect();
         let is_same = |key: RunKey, name: &String| match [&runs, self.runs]
-            .map(|runs| runs.logged(key).and_then(|run| run.value(name)))
+            .map(|runs| runs.get(key).and_then(|run| run.value(name)))
         {
             [Some(own), Some(usual)] if metric::kind(name) == Some(Kind::Availability) => {
                 (own - usual).abs() <= 0.01 * (1.0 - usual)

@@ -31,7 +31,7 @@ pub(super) fn broken(found: &Comparison, runs: &RunTable) -> Vec<GateResult> {
 fn judge(found: &Comparison, runs: &RunTable, candidate: usize, check: &str) -> Option<GateResult> {
     let rate = FailureRate::Check(check);
     let verdicts =
-        |candidate| found.seeds.iter().map(move |&seed| runs.logged(RunKey { seed, candidate })?.fails(rate));
+        |candidate| found.seeds.iter().map(move |&seed| runs.get(RunKey { seed, candidate })?.fails(rate));
     let is_kept = verdicts(found.baseline).flatten().max() == Some(false);
     let failures: Vec<f64> = verdicts(candidate).flatten().map(f64::from).collect();
     if !is_kept || !failures.contains(&1.0) {

@@ -52,9 +52,9 @@ impl Undone {
         candidate: usize,
         metrics: &[String],
     ) -> Undone {
-        let runs: Vec<_> = seeds.filter_map(|seed| table.logged(RunKey { seed, candidate })).collect();
+        let runs: Vec<_> = seeds.filter_map(|seed| table.get(RunKey { seed, candidate })).collect();
         let mean = |metric: &str| {
-            runs.iter().filter_map(|run| run.summary.value(metric)).sum::<f64>() / runs.len().max(1) as f64
+            runs.iter().filter_map(|run| run.value(metric)).sum::<f64>() / runs.len().max(1) as f64
         };
         let most = |is_meant: &dyn Fn(&&str) -> bool| {
             metric::LOST_WORK.into_iter().filter(is_meant).map(mean).fold(0.0, f64::max)

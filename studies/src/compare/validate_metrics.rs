@@ -8,7 +8,7 @@ use checks::metric::failure_rate::FailureRate;
 use checks::metric::is_per_client;
 use checks::metric::served::Served;
 use scenarios::campaigns::run_summary::{AVAILABILITY, ERROR_RATE};
-use scenarios::campaigns::{Candidate, LoggedSummary, Summarize};
+use scenarios::campaigns::{Candidate, RunSummary, Summarize};
 use scenarios::catalog::{self, Kind};
 use scenarios::format::error::ScenarioError;
 use scenarios::format::schema::CheckSpec;
@@ -50,13 +50,13 @@ pub(crate) fn check_metrics(
         }
         let outcome =
             catch_unwind(AssertUnwindSafe(|| run(&candidate.loaded, seed_now, &RunOptions::default())));
-        let world = outcome.map(LoggedSummary::of);
-        if world.as_ref().is_ok_and(|world| world.summary.limit.is_some()) {
+        let world = outcome.map(RunSummary::of);
+        if world.as_ref().is_ok_and(|world| world.limit.is_some()) {
             return Ok(());
         }
         available
             .extend(world.iter().flat_map(|run| &run.served).flat_map(Served::metrics).map(|(name, _)| name));
-        let run_metrics = world.map_or_else(|_| BTreeMap::new(), |world| world.summary.metrics);
+        let run_metrics = world.map_or_else(|_| BTreeMap::new(), |world| world.metrics);
         let rates = run_metrics
             .keys()
             .filter_map(|name| Some(format!("{ERROR_RATE}{}", name.strip_prefix(AVAILABILITY)?)));

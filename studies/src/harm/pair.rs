@@ -8,7 +8,7 @@ use checks::metric::descriptor::Better;
 use checks::metric::failure_rate::FailureRate;
 use checks::metric::served::{Aspect, Percentile};
 use checks::stats::paired::Difference;
-use scenarios::campaigns::{LoggedSummary, RunKey, RunTable};
+use scenarios::campaigns::{RunKey, RunSummary, RunTable};
 
 use super::{DEGRADED, DOUBLED_METRIC, FAILED_CHECK, Harm, Loss, SPOILED, is_within_margin};
 use crate::options::metric::Metric;
@@ -31,7 +31,7 @@ pub(crate) struct Pair<'a> {
 }
 
 /// A value of a run.
-type Reading<'r> = &'r dyn Fn(&LoggedSummary) -> Option<f64>;
+type Reading<'r> = &'r dyn Fn(&RunSummary) -> Option<f64>;
 
 impl Pair<'_> {
     /// Returns the losses in the users' service and in the `selected` metrics, the largest first. They need not be proven.
@@ -63,8 +63,8 @@ impl Pair<'_> {
         self.entry_points().into_iter().flat_map(at).collect()
     }
 
-    fn own_runs(&self) -> impl Iterator<Item = &LoggedSummary> {
-        self.seeds.iter().filter_map(|&seed| self.runs.logged(RunKey { seed, candidate: self.candidate }))
+    fn own_runs(&self) -> impl Iterator<Item = &RunSummary> {
+        self.seeds.iter().filter_map(|&seed| self.runs.get(RunKey { seed, candidate: self.candidate }))
     }
 
     pub(super) fn entry_points(&self) -> BTreeSet<Option<&str>> {
@@ -151,15 +151,14 @@ impl Pair<'_> {
             ..loss
         }));
         all.extend(self.of_writes());
-        all.extend(self.own_runs().take(1).flat_map(|run| run.summary.metrics.keys()).filter_map(delivery));
+        all.extend(self.own_runs().take(1).flat_map(|run| run.metrics.keys()).filter_map(delivery));
         all
     }
 
     /// No gain makes up for lost writes if the rival loses none.
     fn of_writes(&self) -> Option<Loss> {
         // A store also acknowledges writes whose callers have given up.
-        let promised =
-            |run: &LoggedSummary| Some((run.value(LOST_WRITES)? - run.value(LATE_REPLIES)?).max(0.0));
+        let promised = |run: &RunSummary| Some((run.value(LOST_WRITES)? - run.value(LATE_REPLIES)?).max(0.0));
         let loss = self.loss(LOST_WRITES.into(), Better::Less, &promised)?;
         let [_, operations] = means(&self.values(&|run| run.value("operations")))?;
         let share = if loss.means[0] == 0.0 { 1.0 } else { (loss.gap() / operations).min(1.0) };
@@ -188,7 +187,7 @@ impl Pair<'_> {
 
     /// Returns the seeds in which both have a value, each with those of the rival and of the candidate.
     pub(super) fn values(&self, read: Reading<'_>) -> Vec<(u64, [f64; 2])> {
-        let of = |seed, candidate| read(self.runs.logged(RunKey { seed, candidate })?);
+        let of = |seed, candidate| read(self.runs.get(RunKey { seed, candidate })?);
         self.seeds
             .iter()
             .filter_map(|&seed| Some((seed, [of(seed, self.rival)?, of(seed, self.candidate)?])))

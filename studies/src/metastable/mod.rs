@@ -21,7 +21,7 @@ use std::collections::BTreeMap;
 
 use indexmap::IndexMap;
 use scenarios::campaigns::seeds::Seeds;
-use scenarios::campaigns::{Campaign, LoggedSummary, RunKey, RunTable};
+use scenarios::campaigns::{Campaign, RunKey, RunSummary, RunTable};
 use scenarios::format::error::ScenarioError;
 use scenarios::format::validated::{ValidScenario, erased};
 use scenarios::resolve::load;
@@ -72,7 +72,7 @@ struct Search<'a, 'b> {
     setup: &'a Setup,
     campaign: &'a mut Campaign<'b>,
     /// Cached run results, by scenario hash and seed.
-    cache: BTreeMap<(String, u64), LoggedSummary>,
+    cache: BTreeMap<(String, u64), RunSummary>,
     /// The settings of each scenario in `cache`, by its hash, in the order of the search.
     probes: IndexMap<String, Probe>,
     /// Scenario, seed and message of each run that panicked.
@@ -91,7 +91,7 @@ impl<'a, 'b> Search<'a, 'b> {
     }
 
     fn into_trials(self) -> Trials {
-        let keyed = |((hash, seed), run): ((String, u64), LoggedSummary)| {
+        let keyed = |((hash, seed), run): ((String, u64), RunSummary)| {
             Some((RunKey { seed, candidate: self.probes.get_index_of(&hash)? }, run))
         };
         let mut runs = RunTable::default();
@@ -249,20 +249,20 @@ impl<'a, 'b> Search<'a, 'b> {
             |loaded: &ValidScenario| !self.cache.contains_key(&(loaded.hash.clone(), self.setup.seeds.start));
         let new: Vec<(usize, &ValidScenario)> =
             scenarios.iter().enumerate().filter(|(_, loaded)| is_new(loaded)).collect();
-        for (key, run) in self.campaign.run_all::<LoggedSummary>(&new, &seeds) {
-            let (loaded, world) = (&scenarios[key.candidate], &run.summary);
+        for (key, world) in self.campaign.run_all::<RunSummary>(&new, &seeds) {
+            let loaded = &scenarios[key.candidate];
             if let Some(reason) = &world.limit {
                 let run = command("run", &loaded.name, &loaded.overrides, key.seed);
                 return Err(ScenarioError::Comparison(format!("a run {reason}\n  {run}")));
             }
             self.panics.extend(world.panic.iter().map(|reason| (loaded.clone(), key.seed, reason.clone())));
-            self.cache.insert((loaded.hash.clone(), key.seed), run);
+            self.cache.insert((loaded.hash.clone(), key.seed), world);
         }
         let mut shares = Vec::new();
         for ((i, _), loaded) in wanted.iter().zip(&scenarios) {
             let (hash, seeds) = (&loaded.hash, self.setup.seeds.clone());
             let cached = self.cache.range((hash.clone(), seeds.start)..(hash.clone(), seeds.end));
-            let worlds: Vec<&LoggedSummary> = cached.map(|(_, run)| run).collect();
+            let worlds: Vec<&RunSummary> = cached.map(|(_, run)| run).collect();
             if (worlds.len() as u64) < seeds.end - seeds.start {
                 break;
             }

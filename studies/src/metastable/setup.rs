@@ -5,7 +5,7 @@ use std::ops::Range as Seeds;
 
 use checks::metric::declaration::Kind;
 use checks::metric::kind;
-use scenarios::campaigns::LoggedSummary;
+use scenarios::campaigns::RunSummary;
 use scenarios::format::error::ScenarioError;
 use scenarios::format::schema::Scenario;
 use scenarios::format::validated::ValidScenario;
@@ -157,12 +157,12 @@ impl Setup {
     pub(super) fn unrecovered_share(
         &self,
         scenario: &ValidScenario,
-        runs: &[&LoggedSummary],
+        runs: &[&RunSummary],
     ) -> Result<f64, ScenarioError> {
         let metric = self.recovered.metric.as_str();
         let mut stuck = 0;
         for run in runs {
-            let world = &run.summary;
+            let world = &run;
             // A run in which no fault took effect has no phases, so use the availability of the whole run.
             let phases = ["availability_before", "availability_during", "availability_after"];
             let whole =

@@ -6,7 +6,7 @@ use checks::metric::declaration::Kind;
 use checks::metric::{is_latency, kind};
 use indexmap::IndexSet;
 use scenarios::campaigns::caveat_tally::CaveatTally;
-use scenarios::campaigns::run_summary::LoggedSummary;
+use scenarios::campaigns::run_summary::RunSummary;
 use scenarios::campaigns::{Candidate, RunKey, RunTable};
 use scenarios::catalog::field_paths::{outline, standard};
 use scenarios::format::validated::ValidScenario;
@@ -25,9 +25,8 @@ pub fn of_study(candidates: &[Candidate], metrics: &[String], runs: &RunTable) -
     let Some(first) = seeds.first() else { return tally };
     let are_identical = |a: usize, b: usize| {
         let result = |seed: u64, candidate| {
-            let run =
-                runs.logged(RunKey { seed, candidate }).filter(|run| !run.summary.metrics.is_empty())?;
-            Some((&run.summary.fingerprint, &run.summary.metrics, &run.failed_checks))
+            let run = runs.get(RunKey { seed, candidate }).filter(|run| !run.metrics.is_empty())?;
+            Some((&run.fingerprint, &run.metrics, &run.failed_checks))
         };
         let is_shared =
             |seed: &&u64| [a, b].iter().all(|&candidate| runs.contains(RunKey { seed: **seed, candidate }));
@@ -56,8 +55,7 @@ pub fn of_study(candidates: &[Candidate], metrics: &[String], runs: &RunTable) -
         tally.add_to_all(*first, Caveat::Setting(warning));
     }
     let is_about_speed = metrics.iter().any(|name| is_latency(name) || kind(name) == Some(Kind::Throughput));
-    let is_overloaded =
-        runs.iter().filter_map(|(key, ..)| runs.logged(key)).any(LoggedSummary::is_overloaded);
+    let is_overloaded = runs.iter().filter_map(|(key, ..)| runs.get(key)).any(RunSummary::is_overloaded);
     if is_about_speed
         && !is_overloaded
         && settings.iter().any(is_load)
@@ -98,7 +96,7 @@ fn of_runs(candidates: &[Candidate], settings: &[Setting], runs: &RunTable) -> C
     };
     let mut tally = CaveatTally::default();
     for (key, ..) in runs.iter() {
-        let (Some(candidate), Some(run)) = (candidates.get(key.candidate), runs.logged(key)) else {
+        let (Some(candidate), Some(run)) = (candidates.get(key.candidate), runs.get(key)) else {
             continue;
         };
         let is_meant = |caveat: &Caveat| {

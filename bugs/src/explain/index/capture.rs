@@ -202,8 +202,8 @@ impl Capture<'_, '_> {
                 self.index.injections.insert((fault.line, at), self.seen.lines);
                 (Event::Other, "", nobody, nobody, None)
             }
-            SimEvent::Ended(_) => (Event::Other, "", nobody, nobody, None),
             SimEvent::Life { node, life } => (Event::Life(life), "", node, nobody, None),
+            _ => (Event::Other, "", nobody, nobody, None),
         }
     }
 

@@ -75,6 +75,7 @@ pub struct Options {
     /// Maximum number of search states to visit per object before returning [`Verdict::Unknown`].
     pub configurations_max: u64,
     /// The names of keys, for messages.
+    #[doc(hidden)]
     pub names: KeyNames,
     /// Whether to use the near-linear algorithms. If false, every object uses the general search.
     pub fast_paths: bool,

@@ -22,7 +22,7 @@
 pub(crate) mod codec;
 mod frame;
 mod journal;
-pub(crate) mod lazy_record;
+pub mod lazy_record;
 #[cfg(test)]
 mod tests;
 
@@ -180,6 +180,7 @@ impl<R: Record + 'static> Wal<R> {
 
     /// Appends a record that is encoded lazily, when the file is read.
     #[inline(always)]
+    #[doc(hidden)]
     pub fn append_record<M, T>(&mut self, ctx: &mut Context<'_, M, T>, record: &Arc<R>) {
         self.append_lazy_frame(ctx, Some(record));
     }

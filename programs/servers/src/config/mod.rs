@@ -241,7 +241,7 @@ fn seconds<const N: u64>() -> SimDuration {
     SimDuration::secs(N)
 }
 
-/// Omits `Some`, which the hashes of released scenarios lack.
+/// Omits `Some`, as users do.
 fn bare<T: Serialize, S: Serializer>(value: &Option<T>, serializer: S) -> Result<S::Ok, S::Error> {
     match value {
         Some(value) => value.serialize(serializer),

@@ -1,14 +1,14 @@
 //! The fault plan of a scenario as the engine takes it, with a product's words for roles translated.
 
 use sim_core::Target;
-use sim_core::faults::{Fault, FaultSpec, PlannedFault, Trigger, TriggerCondition};
+use sim_core::faults::{Fault, PlannedFault, Trigger, TriggerCondition};
 
 use super::Scenario;
 
 impl Scenario {
     /// Returns the scenario's faults in the engine's form.
     #[must_use]
-    pub fn fault_specs(&self) -> Vec<FaultSpec> {
+    pub fn fault_plan(&self) -> Vec<PlannedFault> {
         let translate = |word: &mut String| {
             let (group, role) =
                 word.rsplit_once('/').map_or((None, word.as_str()), |(group, role)| (Some(group), role));
@@ -16,7 +16,7 @@ impl Scenario {
                 *word = group.map_or(role.into(), |group| format!("{group}/{role}"));
             }
         };
-        let mut specs: Vec<FaultSpec> = self.faults.iter().cloned().map(FaultSpec::from).collect();
+        let mut specs = self.faults.clone();
         let earliest = self.model.faults_from().map(|(_, from)| from).unwrap_or_default();
         for spec in &mut specs {
             if let Trigger::Every { from, .. }

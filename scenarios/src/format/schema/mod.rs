@@ -479,7 +479,7 @@ impl Scenario {
             groups,
             network: self.network.config(),
             clients: self.clients.clone(),
-            faults: self.fault_specs(),
+            faults: self.fault_plan(),
             schedule: self.run.schedule(),
             tie_break: self.tie_break,
             has_plain_names: self.model.runtime().is_some_and(|runtime| runtime.has_plain_names()),

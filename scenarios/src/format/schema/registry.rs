@@ -120,7 +120,7 @@ pub(crate) struct Entry {
     pub(crate) settings: &'static str,
     /// The model's vocabulary of roles, marks and message kinds, if it declares any.
     pub(crate) words: Option<Vocabulary>,
-    /// See [`Model::NODE_COUNT`].
+    /// See `ModelHooks::node_count`.
     pub(crate) node_count: Option<NodeCount>,
     /// See [`Model::terminology`].
     pub(crate) terminology: fn() -> Terminology,
@@ -234,7 +234,7 @@ fn model<M: Model>() -> (Entry, Reader<ModelSpec>) {
     (entry, |text| read_variant::<M>(&text.with_brackets(), M::NAME).map(ModelSpec::new))
 }
 
-/// Describes a model's settings, with its [`Model::NODE_COUNT`] as the first field.
+/// Describes a model's settings, with its `ModelHooks::node_count` as the first field.
 fn with_node_count<M: Model>() -> Description {
     let mut description = M::SHAPE.description().expect("a model with a node count is a struct");
     let field =

@@ -1,6 +1,4 @@
-//! Derives `cluster.nodes` from the count that a model declares in [`Model::NODE_COUNT`], such as `brokers: 3`.
-//!
-//! [`Model::NODE_COUNT`]: models::interface::Model::NODE_COUNT
+//! Derives `cluster.nodes` from the count that a model declares in `ModelHooks::node_count`, such as `brokers: 3`.
 
 use models::interface::NodeCount;
 

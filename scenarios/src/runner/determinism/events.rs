@@ -64,6 +64,7 @@ fn summarize(at: Time, fingerprint: Fingerprint, happening: &SimEvent<'_, AnyNod
                 NodeInput::Slower { .. } => "has a slower processor",
                 NodeInput::Stop => "begins to stop",
                 NodeInput::Disconnect(_) => "loses a connection",
+                _ => "gets an input",
             };
             (Some(*node), kind)
         }
@@ -74,6 +75,7 @@ fn summarize(at: Time, fingerprint: Fingerprint, happening: &SimEvent<'_, AnyNod
         SimEvent::Injected(_) => (None, "a fault is injected"),
         SimEvent::Ended(_) => (None, "a fault ends"),
         SimEvent::Life { node, .. } => (Some(*node), "goes up or down"),
+        _ => (None, "something happens"),
     };
     EventSummary { at, who, kind, digest: fingerprint.words() }
 }

@@ -125,6 +125,7 @@ fn handler(work: &NodeInput<AnyNode>) -> &'static str {
         NodeInput::Slower { .. } => "on_slower",
         NodeInput::Stop => "on_stop",
         NodeInput::Disconnect(_) => "on_disconnect",
+        _ => "a handler",
     }
 }
 

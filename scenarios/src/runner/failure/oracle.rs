@@ -222,7 +222,7 @@ impl<'a> FailureOracle<'a> {
         run.note_messages();
         run.advance(Time::NEVER);
         let changes = run.world().noted_messages();
-        (run.finish(), changes)
+        (run.into_world().into_record(), changes)
     }
 
     /// Returns the history indexes of the operations that demonstrate the failure (its witness).

@@ -1,4 +1,4 @@
-//! Tracking of intact replicas, so that disk faults can respect `keep_up`. A replica is intact if no fault has
+//! Tracking of intact replicas, so that disk faults can respect `min_running`. A replica is intact if no fault has
 //! destroyed its data, or if it has caught up since.
 
 use crate::engine::erased::Injector;

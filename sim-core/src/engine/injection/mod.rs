@@ -22,7 +22,7 @@ use crate::engine::observer::SimEvent;
 use crate::engine::{Core, Flow, Kind};
 use crate::env::fingerprint::content_hash;
 use crate::env::random::{Purpose, Rng};
-use crate::faults::{Crash, Fault, FaultSpec, PartitionShape, Trigger, WITHOUT_TARGET};
+use crate::faults::{Crash, Fault, PartitionShape, PlannedFault, Trigger, WITHOUT_TARGET};
 use crate::records::{Abort, FaultParameters, Injection, PartitionGroups, Violation};
 use crate::types::peer::Peer;
 use crate::types::time::SimDuration;
@@ -163,7 +163,7 @@ impl Injector<'_> {
         let mut rng = Rng::from_key(choice);
         let targets = self.choose_targets(&spec, (cause, attempts), &mut rng);
         if targets.is_empty() && spec.fault.needs_targets() {
-            // No node has the role, all targets are already down, or `keep_up` spares them.
+            // No node has the role, all targets are already down, or `min_running` spares them.
             self.core.counts.mark(WITHOUT_TARGET);
             return None;
         }
@@ -175,8 +175,8 @@ impl Injector<'_> {
         Some(PendingInjection { id: plan.ids, rng_key, line, fault: spec.fault, targets, duration, rng })
     }
 
-    /// Chooses an injection's targets, excluding the nodes that `keep_up` must spare.
-    fn choose_targets(&self, spec: &FaultSpec, cause: (Option<Peer>, u64), rng: &mut Rng) -> Vec<Peer> {
+    /// Chooses an injection's targets, excluding the nodes that `min_running` must spare.
+    fn choose_targets(&self, spec: &PlannedFault, cause: (Option<Peer>, u64), rng: &mut Rng) -> Vec<Peer> {
         let core = &*self.core;
         let role = |node: Peer| self.slots.is_up(node).then(|| core.cold_slots[node.index()].role);
         let progress = |node: Peer| self.slots.progress(node);

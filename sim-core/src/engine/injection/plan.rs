@@ -7,7 +7,7 @@ use crate::engine::injection::stop::PlannedStop;
 use crate::env::random::distribution::Distribution;
 use crate::env::random::{Purpose, Streams};
 use crate::faults::target::Names;
-use crate::faults::{FaultSpec, Trigger, TriggerCondition as Awaited};
+use crate::faults::{PlannedFault, Trigger, TriggerCondition as Awaited};
 use crate::types::peer::Peer;
 use crate::types::time::{SimDuration, Time};
 
@@ -42,7 +42,7 @@ pub(in crate::engine) struct Plan {
 }
 
 pub(in crate::engine) struct FaultState {
-    pub(in crate::engine) spec: FaultSpec,
+    pub(in crate::engine) spec: PlannedFault,
     /// Index in the plan.
     index: u32,
     /// Whether swarm testing enabled this fault for this run.
@@ -106,7 +106,7 @@ impl TriggerEvent<'_> {
 }
 
 impl Plan {
-    pub(in crate::engine) fn new(lines: Vec<FaultSpec>, names: Names, heal_at: SimDuration) -> Plan {
+    pub(in crate::engine) fn new(lines: Vec<PlannedFault>, names: Names, heal_at: SimDuration) -> Plan {
         let line = |(index, spec)| FaultState {
             spec,
             index: index as u32,

@@ -125,6 +125,7 @@ pub trait EngineNode: Sized {
 
 /// An input to a node, which the engine dispatches to the matching handler.
 #[derive(Debug)]
+#[non_exhaustive]
 pub enum NodeInput<N: EngineNode> {
     Boot,
     /// A message from a node arrives.

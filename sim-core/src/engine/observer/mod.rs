@@ -21,6 +21,7 @@ use crate::types::time::Time;
 
 /// A simulation event, reported to observers before it takes effect.
 #[derive(Debug)]
+#[non_exhaustive]
 pub enum SimEvent<'a, N: EngineNode> {
     /// A node is about to handle an input.
     Work {
@@ -319,6 +320,8 @@ impl<N: EngineNode, A: Observer<N>> Observer<N> for Option<A> {
     }
 }
 
+/// A typed event loop borrows a model's invariants. They must see what they see in the type-erased loop, whatever the
+/// observers beside them ask for.
 impl<N: EngineNode, A: Observer<N>> Observer<N> for &mut A {
     const ACTIVE: bool = A::ACTIVE;
     const WANTS_DETAILS: bool = A::WANTS_DETAILS;
@@ -333,11 +336,14 @@ impl<N: EngineNode, A: Observer<N>> Observer<N> for &mut A {
         fingerprint: Fingerprint,
         event: &SimEvent<'_, N>,
     ) -> ControlFlow<Violation> {
+        if A::NODES_ONLY {
+            return ControlFlow::Continue(());
+        }
         (**self).before(at, fingerprint, event)
     }
     #[inline(always)]
     fn after(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
-        (**self).after(step)
+        if A::NODES_ONLY { (**self).after(&Step { effects: &[], ..*step }) } else { (**self).after(step) }
     }
     #[inline]
     fn link(&mut self, link: CausalLink) {

@@ -8,7 +8,7 @@
 
 mod compiled_link;
 mod counters;
-pub(crate) mod counts;
+pub mod counts;
 mod impairment;
 pub mod link;
 mod message_overrides;

@@ -106,6 +106,7 @@ impl StateSnapshot {
 
     /// Creates an empty snapshot. `keys` selects the objects that a key-value store should report.
     #[must_use]
+    #[doc(hidden)]
     pub fn new(keys: Vec<Option<Key>>) -> StateSnapshot {
         StateSnapshot { keys, ..StateSnapshot::default() }
     }
@@ -113,6 +114,7 @@ impl StateSnapshot {
     /// Turns this into a detailed snapshot, which costs more to fill. It keeps the values passed to `agreement`, and
     /// asks the model to report the log entries at the indexes `entries`, however old they are.
     #[must_use]
+    #[doc(hidden)]
     pub fn detailed(self, entries: Vec<u64>) -> StateSnapshot {
         StateSnapshot { is_detailed: true, entries, ..self }
     }
@@ -211,6 +213,7 @@ impl StateSnapshot {
 
     /// Returns this node's view of the values on which all nodes should agree.
     #[must_use]
+    #[doc(hidden)]
     pub fn agreements(&self) -> &[(&'static str, String)] {
         &self.agreements
     }
@@ -232,7 +235,7 @@ impl StateSnapshot {
         self.add(name, index.to_string(), value, false).index = Some(index);
     }
 
-    #[doc(hidden)]
+    /// Adds an entry of a log.
     pub fn log_entry(&mut self, name: &'static str, entry: LogEntry, content: impl Display) {
         let field = self.add(name, entry.name.unwrap_or_else(|| entry.index.to_string()), content, false);
         (field.index, field.term, field.is_committed) = (Some(entry.index), entry.term, entry.is_committed);
@@ -261,6 +264,7 @@ impl StateSnapshot {
     }
 
     /// Iterates over the fields in order as (name, item, value). The item is empty for a single-valued field.
+    #[doc(hidden)]
     pub fn fields(&self) -> impl Iterator<Item = (&'static str, &str, &str)> {
         self.fields.iter().map(|field| (field.name, field.item.as_str(), field.value.as_str()))
     }
@@ -273,6 +277,7 @@ impl StateSnapshot {
     }
 
     /// Iterates over the names of the fields added with `headline`, in order.
+    #[doc(hidden)]
     pub fn headlines(&self) -> impl Iterator<Item = &'static str> {
         self.fields.iter().filter(|field| field.is_headline).map(|field| field.name)
     }

@@ -36,7 +36,7 @@ const REASONS: [(&str, &str); 13] = [
     ("volumes_from", "Each node has its own disk."),
     ("tmpfs", "These folders are on the node's disk, so they outlive a restart."),
     ("stop_grace_period stop_signal", "A restart sends SIGTERM, and SIGKILL after `limits.stop`."),
-    ("post_start pre_stop", "NodeHooks do not run. `migrate` and `sidecars` can replace some."),
+    ("post_start pre_stop", "Hooks do not run. `migrate` and `sidecars` can replace some."),
     ("scale hostname container_name", "The value has a variable."),
     ("working_dir", "A recipe has its own folder, and no other can have a variable."),
 ];

@@ -11,24 +11,24 @@ mod made;
 use std::path::PathBuf;
 
 use reports::data::Run;
-use sim_core::faults::{Fault, FaultSpec, Trigger};
+use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::records::Record;
 use sim_core::{Crash, Distribution, PartitionShape, Ratio, SimDuration, Target, Time, Violation};
 
 use toy::Setting;
 
-fn partition(at: SimDuration, lasts: SimDuration, shape: PartitionShape, target: Target) -> FaultSpec {
+fn partition(at: SimDuration, lasts: SimDuration, shape: PartitionShape, target: Target) -> PlannedFault {
     let fault = Fault::Partition { shape, clients: false, share: Ratio::ONE, message_kind: None };
-    FaultSpec::new(Trigger::At(at), target, fault).lasting(lasts)
+    PlannedFault::new(Trigger::At(at), target, fault).lasting(lasts)
 }
 
-fn often(gap_s: f64, lasts: SimDuration, fault: Fault) -> FaultSpec {
+fn often(gap_s: f64, lasts: SimDuration, fault: Fault) -> PlannedFault {
     let gap = Distribution::Exponential { mean: SimDuration::from_secs_f64(gap_s) };
-    FaultSpec::new(Trigger::Every { gap, from: SimDuration::ZERO, until: None }, Target::One, fault)
+    PlannedFault::new(Trigger::Every { gap, from: SimDuration::ZERO, until: None }, Target::One, fault)
         .lasting(lasts)
 }
 
-fn many_faults() -> Vec<FaultSpec> {
+fn many_faults() -> Vec<PlannedFault> {
     let half = Ratio::new(0.3).expect("a ratio");
     vec![
         often(3.0, SimDuration::secs(2), Fault::Crash(Crash::LoseUnsynced)),

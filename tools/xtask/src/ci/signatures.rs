@@ -66,7 +66,13 @@ impl Crates {
             }
             let inner = &item.json["inner"];
             if let Some(import) = inner.get("use") {
-                open.extend(self.find(item.within, &import["id"]));
+                let target = self.find(item.within, &import["id"]);
+                if item.json["attrs"].to_string().contains("doc(no_inline)") {
+                    // Only the name is a part of the API, so the import stands for its target.
+                    found.extend(target.map(|target| (target.path(), item)));
+                } else {
+                    open.extend(target);
+                }
             } else if found.insert(item.path(), item).is_none() {
                 open.extend(items(&inner["module"]["items"]).map(|id| Item::of(item.within, id)));
             }
@@ -102,7 +108,9 @@ impl<'a> Item<'a> {
     fn signature(self) -> Vec<&'a Value> {
         let inner = &self.json["inner"];
         let mut ids = Vec::new();
-        if self.is_hidden() || inner["module"].is_object() || inner["impl"]["trait"].is_object() {
+        let has_none =
+            [&inner["module"], &inner["use"], &inner["impl"]["trait"]].into_iter().any(Value::is_object);
+        if self.is_hidden() || has_none {
             return ids;
         }
         let mut open = vec![inner.pointer("/trait/items").unwrap_or(inner)];

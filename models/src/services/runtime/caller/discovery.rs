@@ -43,7 +43,7 @@ impl Discovery {
     }
 }
 
-/// Returns the instances that the `registered` schedule lists at `now`.
+/// Returns the instances that the `discovery` schedule lists at `now`.
 fn registered(part: &Part, now: Time) -> &[u32] {
     let latest = part.registered.iter().take_while(|(from, _)| Time::ZERO + *from <= now).last();
     latest.or(part.registered.first()).map_or(&[], |(_, instances)| instances.as_slice())

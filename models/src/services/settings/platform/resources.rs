@@ -21,7 +21,7 @@ pub struct Requests {
     pub memory: Option<Bytes>,
 }
 
-/// Writes a stated number as released scenarios have it, which keeps their hashes.
+/// Writes a stated number as users write it, without `Some`.
 fn without_some<S: Serializer>(cores: &Option<f64>, serializer: S) -> Result<S::Ok, S::Error> {
     serializer.serialize_f64(cores.unwrap_or_default())
 }

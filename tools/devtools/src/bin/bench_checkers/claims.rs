@@ -180,6 +180,6 @@ fn isolation(wanted: &impl Fn(&str) -> bool) {
 /// Returns the milliseconds needed to parse `history` once from Jepsen EDN, excluding deallocation.
 fn written(history: &History) -> f64 {
     let mut bytes = Vec::new();
-    write_jepsen_edn(history, &KeyNames::default(), &mut bytes).expect("memory takes all");
+    write_jepsen_edn(history, &KeyNames::default(), None, &mut bytes).expect("memory takes all");
     millis(1, || read_bytes("memory", &bytes, &ReadOptions::default())).0
 }

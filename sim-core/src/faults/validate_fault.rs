@@ -1,37 +1,8 @@
-//! One fault of a plan, as the engine runs it, and its validation.
+//! The validation of one fault of a plan.
 
-use crate::env::random::distribution::Distribution;
 use crate::faults::target::Names;
-use crate::faults::{Fault, Target, Trigger, TriggerCondition};
+use crate::faults::{Fault, PlannedFault, Target, TriggerCondition};
 use crate::types::peer::Peer;
-use crate::types::time::SimDuration;
-use crate::types::units::Ratio;
-
-/// A fault to inject: when, where and for how long.
-#[derive(Clone, Debug, PartialEq)]
-pub struct FaultSpec {
-    /// Time or event that triggers an injection.
-    pub when: Trigger,
-    /// Nodes or clients that each injection affects.
-    pub target: Target,
-    /// Fault to inject.
-    pub fault: Fault,
-    /// Duration of each injection. Default: until all faults heal.
-    pub duration: Option<Distribution>,
-    /// Event that ends an injection before its `duration` is over. Default: none.
-    pub until: Option<TriggerCondition>,
-    /// Probability that a run includes this fault (swarm testing). Default: 100%.
-    pub probability: Ratio,
-    /// Minimum number of nodes that this fault leaves running or, if it destroys disk data, leaves with an intact copy.
-    /// Default: 0.
-    pub min_running: u32,
-    /// Time for which no fault must have been active before an injection. An injection that would come earlier is
-    /// skipped. Default: 0.
-    pub quiet_period: SimDuration,
-    /// Number that selects the fault's random stream. A fault with an `id` keeps its draws when other faults are added
-    /// or removed. Default: the fault's index in the plan.
-    pub id: Option<u32>,
-}
 
 /// An invalid setting of a fault.
 pub(crate) struct InvalidFault {
@@ -40,29 +11,7 @@ pub(crate) struct InvalidFault {
     pub(crate) message: String,
 }
 
-impl FaultSpec {
-    /// A fault with the defaults of all other settings.
-    #[must_use]
-    pub fn new(when: Trigger, target: Target, fault: Fault) -> FaultSpec {
-        FaultSpec {
-            when,
-            target,
-            fault,
-            duration: None,
-            until: None,
-            probability: Ratio::ONE,
-            min_running: 0,
-            quiet_period: SimDuration::ZERO,
-            id: None,
-        }
-    }
-
-    /// Sets a fixed duration for the fault.
-    #[must_use]
-    pub fn lasting(self, duration: SimDuration) -> FaultSpec {
-        FaultSpec { duration: Some(Distribution::Fixed(duration)), ..self }
-    }
-
+impl PlannedFault {
     /// Checks every setting against the names of a cluster.
     pub(crate) fn validate(&self, names: &Names) -> Result<(), InvalidFault> {
         let invalid = |field, message| InvalidFault { field, message };

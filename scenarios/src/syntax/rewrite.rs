@@ -1,0 +1,56 @@
+//! Writes a file in another notation.
+
+use sim_core::types::describe::Shape;
+
+use super::Document;
+use super::comment::{MODELINE, marked};
+use super::data::write::Data;
+use crate::format::error::ScenarioError;
+
+/// How a file is written.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Notation {
+    /// RON, as in the library.
+    Ron,
+    /// YAML 1.2.
+    Yaml,
+    /// JSON.
+    Json,
+}
+
+/// Writes a file of this `shape` in a notation, with its opening comment. The file need not be valid yet. YAML and JSON point
+/// to `schema`, if that is given.
+///
+/// # Errors
+/// The file has invalid syntax.
+pub fn rewrite(
+    text: &str,
+    name: &str,
+    shape: Shape,
+    notation: Notation,
+    schema: Option<&str>,
+) -> Result<String, ScenarioError> {
+    let document = Document::parse(text, name, shape, &[])?;
+    let (comment, mut data) = (document.opening_comment(), Data::of(document.root(), shape));
+    Ok(match notation {
+        Notation::Ron => document.to_ron().into_owned(),
+        Notation::Yaml => {
+            let modeline = schema.map_or(String::new(), |schema| format!("# {MODELINE} $schema={schema}\n"));
+            modeline + &marked(&comment, "#") + &yaml(&data)
+        }
+        Notation::Json => {
+            if let Data::Mapping(fields) = &mut data {
+                let notes = [("$schema", schema.unwrap_or_default()), ("$comment", &comment)];
+                let notes = notes.into_iter().filter(|(_, text)| !text.is_empty());
+                fields.splice(..0, notes.map(|(key, text)| (key.into(), Data::Scalar(text.into()))));
+            }
+            serde_json::to_string_pretty(&data).expect("all keys are text") + "\n"
+        }
+    })
+}
+
+fn yaml(data: &Data) -> String {
+    let mut options = serde_saphyr::SerializerOptions::default();
+    (options.compact_list_indent, options.prefer_block_scalars) = (false, false);
+    serde_saphyr::to_string_with_options(data, options).expect("all keys are text")
+}
