@@ -13,10 +13,10 @@ use std::path::PathBuf;
 use checks::consistency::anomalies::describe_anomaly;
 use checks::verdict::Verdict;
 use scenarios::catalog::terms_named;
+use scenarios::format::rewrite::{Notation, rewrite};
 use scenarios::format::schema::FILE_SHAPE;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::{RunOptions, run};
-use scenarios::syntax::rewrite::{Notation, rewrite};
 
 const SEEDS: [u64; 3] = [1, 2, 3];
 

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::{Args, ValueEnum};
-use scenarios::syntax::rewrite::Notation;
+use scenarios::format::rewrite::Notation;
 
 use crate::cli::error::CliError;
 use crate::conversion::{convert, source_text};

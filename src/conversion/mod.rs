@@ -9,12 +9,12 @@ use std::io::ErrorKind;
 
 use scenarios::format::capsule::Capsule;
 use scenarios::format::error::ScenarioError;
+use scenarios::format::rewrite::{Notation, rewrite};
 use scenarios::format::schema::{FILE_SHAPE, Scenario};
 use scenarios::format::validated::ValidScenario;
 use scenarios::format::{input, library};
 use scenarios::resolve::load;
 use scenarios::syntax::Document;
-use scenarios::syntax::rewrite::{Notation, rewrite};
 use sim_core::Describe as _;
 use sim_core::types::describe::Shape;
 use studies::advise::Requirements;

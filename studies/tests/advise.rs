@@ -216,7 +216,7 @@ fn latency_excludes_the_failover_and_the_second_reading_can_reject_a_choice() {
     {
         let (mut world, mut worlds) = (worlds.get(key).expect("a run").clone(), worlds.clone());
         assert!(world.metrics.insert(reading.into(), value).is_some(), "{reading}");
-        worlds.extend(vec![(key, world)]);
+        worlds.add(vec![(key, world)]);
         assert_ne!(study.judge(&worlds, false).choice, advice.choice, "{reading}");
         assert!(study.verification(key.candidate, &worlds).is_some_and(|found| !found.holds));
     }

@@ -8,48 +8,47 @@ use std::path::{Path, PathBuf};
 
 use crate::tidy::{files, none, root, shown};
 
+/// The folder of each crate, with the crates on which it may depend.
+const ARROWS: &[(&str, &[&str])] = &[
+    ("sim-core/files", &[]),
+    ("sim-core/output", &["files", "sim-core"]),
+    ("sim-core/derive", &[]),
+    ("sim-core/disk", &[]),
+    ("sim-core/transport", &[]),
+    ("programs/supervisor", &["disk", "transport"]),
+    ("sim-core", &["files", "squall-derive", "transport"]),
+    ("models", &["sim-core"]),
+    ("studies/import", &["checks", "files", "servers", "sim-core"]),
+    ("checks", &["files", "sim-core"]),
+    ("scenarios", &["files", "output", "models", "checks", "sim-core", "programs", "servers"]),
+    ("programs/servers", &["files", "models", "checks", "sim-core", "programs", "supervisor", "transport"]),
+    ("programs", &["files", "models", "checks", "sim-core", "supervisor"]),
+    ("bugs", &["files", "output", "models", "checks", "sim-core", "programs", "servers", "scenarios"]),
+    ("studies", &["output", "models", "checks", "sim-core", "scenarios", "reports"]),
+    ("reports", &["checks", "output", "sim-core", "squall-player"]),
+    ("squall-tokio", &["bugs", "checks", "disk", "models", "scenarios", "sim-core", "transport"]),
+    ("reports/player", &[]),
+    (
+        ".",
+        &[
+            "files",
+            "import",
+            "output",
+            "sim-core",
+            "models",
+            "checks",
+            "scenarios",
+            "bugs",
+            "studies",
+            "programs",
+            "supervisor",
+            "reports",
+        ],
+    ),
+];
+
 #[test]
 fn crates_depend_one_way() {
-    let allowed: &[(&str, &[&str])] = &[
-        ("sim-core/files", &[]),
-        ("sim-core/output", &["files", "sim-core"]),
-        ("sim-core/derive", &[]),
-        ("sim-core/disk", &[]),
-        ("sim-core/transport", &[]),
-        ("programs/supervisor", &["disk", "transport"]),
-        ("sim-core", &["files", "squall-derive", "transport"]),
-        ("models", &["sim-core"]),
-        ("studies/import", &["checks", "files", "servers", "sim-core"]),
-        ("checks", &["files", "sim-core"]),
-        ("scenarios", &["files", "output", "models", "checks", "sim-core", "programs", "servers"]),
-        (
-            "programs/servers",
-            &["files", "models", "checks", "sim-core", "programs", "supervisor", "transport"],
-        ),
-        ("programs", &["files", "models", "checks", "sim-core", "supervisor"]),
-        ("bugs", &["files", "output", "models", "checks", "sim-core", "programs", "servers", "scenarios"]),
-        ("studies", &["output", "models", "checks", "sim-core", "scenarios", "reports"]),
-        ("reports", &["checks", "output", "sim-core", "squall-player"]),
-        ("squall-tokio", &["bugs", "checks", "disk", "models", "scenarios", "sim-core", "transport"]),
-        ("reports/player", &[]),
-        (
-            ".",
-            &[
-                "files",
-                "import",
-                "output",
-                "sim-core",
-                "models",
-                "checks",
-                "scenarios",
-                "bugs",
-                "studies",
-                "programs",
-                "supervisor",
-                "reports",
-            ],
-        ),
-    ];
     let crates = [
         "squall-derive",
         "disk",
@@ -70,7 +69,7 @@ fn crates_depend_one_way() {
         "transport",
     ];
     let mut complaints = Vec::new();
-    for (name, arrows) in allowed {
+    for (name, arrows) in ARROWS {
         let text = fs::read_to_string(root().join(name).join("Cargo.toml")).expect("a manifest");
         let dependencies =
             text.split("[dependencies]").nth(1).unwrap_or("").split("\n[").next().unwrap_or("");

@@ -1,8 +1,8 @@
 //! Tests that the library converts to YAML and JSON without loss.
 
+use scenarios::format::rewrite::{Notation, rewrite};
 use scenarios::format::schema::FILE_SHAPE;
 use scenarios::format::validated::ValidScenario;
-use scenarios::syntax::rewrite::{Notation, rewrite};
 
 use super::sample;
 

@@ -13,7 +13,6 @@ use sim_core::{ConfigError, Node, NodeGroup, Peer, SimDuration, Time, TraceSpan}
 use super::deadlock::Deadlocks;
 use super::exchanges::Exchanges;
 use super::external::External;
-use super::hooks::capabilities_of;
 use super::planning::{Planning, Ranged};
 use super::progress::ProgressProbe;
 use super::runtime::Runtime;
@@ -130,6 +129,21 @@ pub trait Parts {
 pub trait RoleWords {
     /// Returns each word for a role in `group`, or in any group, with the role that it means. A role's own name comes first.
     fn role_words(&self, group: Option<&str>) -> Vec<(&'static str, &'static str)>;
+}
+
+/// Returns the capabilities of a model.
+pub fn capabilities_of<M: Model>(model: &M) -> Capabilities<'_> {
+    (M::HOOKS.capabilities)(model)
+}
+
+/// Returns the probes of a model.
+pub fn probes_of<M: Model>(model: &M) -> Probes<'_, M::Node> {
+    (M::HOOKS.probes)(model)
+}
+
+/// Returns how a timer of a model delays the first service of a new cluster, if it does.
+pub(crate) fn start_up_wait_of<M: Model>(model: &M, timer: &<M::Node as Node>::Timer) -> Option<StartUpWait> {
+    (M::HOOKS.start_up_wait)(model, timer)
 }
 
 /// Returns the words of [`RoleWords`] for a model, whether or not it has that capability.

@@ -57,18 +57,3 @@ macro_rules! built_in_hooks {
     }};
 }
 pub(crate) use built_in_hooks;
-
-/// Returns the capabilities of a model.
-pub fn capabilities_of<M: Model>(model: &M) -> Capabilities<'_> {
-    (M::HOOKS.capabilities)(model)
-}
-
-/// Returns the probes of a model.
-pub fn probes_of<M: Model>(model: &M) -> Probes<'_, M::Node> {
-    (M::HOOKS.probes)(model)
-}
-
-/// See [`ModelHooks::start_up_wait`].
-pub(crate) fn start_up_wait_of<M: Model>(model: &M, timer: &Timer<M>) -> Option<StartUpWait> {
-    (M::HOOKS.start_up_wait)(model, timer)
-}

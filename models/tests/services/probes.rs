@@ -53,7 +53,7 @@ fn run(instances: u32, settings: &str) -> (String, Record) {
         "(users: (calls: [(to: \"api\", policies: [Timeout(\"1s\")], cancels: true)]), services: {{ \"api\": (instances: {instances}, {settings}) }})"
     );
     let restart = "(when: At(\"10s\"), target: Nodes([\"api0\"]), fault: Restart)";
-    let faults = vec![ron::from_str::<PlannedFault>(restart).map(PlannedFault::from).expect("a fault")];
+    let faults = vec![ron::from_str::<PlannedFault>(restart).expect("a fault")];
     let mut life = Life::default();
     let latency = Distribution::Fixed(SimDuration::us(100));
     let record = Run { faults, latency, drain: 2, ..Run::new(even(2.0), 100) }.observed(&text, &mut life);
@@ -187,7 +187,7 @@ fn a_probe_with_calls_fails_with_what_it_calls() {
     };
     let lost = "(when: At(\"20s\"), target: Nodes([\"db0\"]), fault: Pause, lasts: Some(Fixed(\"20s\")))";
     let record = |check_of: &str| {
-        let faults = vec![ron::from_str::<PlannedFault>(lost).map(PlannedFault::from).expect("a fault")];
+        let faults = vec![ron::from_str::<PlannedFault>(lost).expect("a fault")];
         Run { faults, drain: 1, ..Run::new(even(10.0), 60) }.record(&text(check_of))
     };
     let deep = record("Route(\"health\")");

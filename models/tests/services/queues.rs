@@ -209,7 +209,7 @@ fn packed_calls_behave_like_any_others() {
         );
         let kill =
             r#"(when: At("10s"), target: Group("s"), fault: Crash(KeepAll), duration: Some(Fixed("100ms")))"#;
-        let faults = vec![ron::from_str::<PlannedFault>(kill).map(PlannedFault::from).expect("a fault")];
+        let faults = vec![ron::from_str::<PlannedFault>(kill).expect("a fault")];
         let latency = Distribution::Fixed(SimDuration::us(100));
         Run { faults, latency, drain: 25, ..Run::new(poisson(3_000.0), 39) }.record(&graph)
     };

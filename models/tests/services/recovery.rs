@@ -12,10 +12,7 @@ fn answered(calls: &str, services: &str, faults: &[&str], from: u64, until: u64)
     let graph = format!("(users: (calls: [{calls}]), services: {{ {services} }}, window: Some(\"1s\"))");
     let options = ron::Options::default().with_default_extension(ron::extensions::Extensions::IMPLICIT_SOME);
     let fault = |text: &&str| {
-        options
-            .from_str::<PlannedFault>(text)
-            .map(PlannedFault::from)
-            .unwrap_or_else(|reason| panic!("{text}: {reason}"))
+        options.from_str::<PlannedFault>(text).unwrap_or_else(|reason| panic!("{text}: {reason}"))
     };
     let latency = Distribution::Fixed(SimDuration::us(250));
     let faults = faults.iter().map(fault).collect();
@@ -113,7 +110,7 @@ fn callers_of_a_killed_process_learn_it_at_once() {
         let text = format!(
             "(when: At(\"10s\"), target: Group(\"api\"), fault: {fault}, lasts: Some(Fixed(\"1s\")))"
         );
-        let faults = vec![ron::from_str::<PlannedFault>(&text).map(PlannedFault::from).expect("a fault")];
+        let faults = vec![ron::from_str::<PlannedFault>(&text).expect("a fault")];
         let latency = Distribution::Fixed(SimDuration::ms(1));
         let record = Run { faults, latency, drain: 40, ..Run::new(poisson(50.0), 60) }.record(&graph);
         let took = record.history.entries.iter().map(|entry| entry.completed.since(entry.invoked));

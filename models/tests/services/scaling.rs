@@ -12,11 +12,8 @@ fn record(load: Load, seconds: u64, service: &str, autoscale: &str, faults: &[&s
         "(users: (calls: [(to: \"api\", policies: [Timeout(\"10s\")], balancer: (choose: LeastConnections))]), \
          services: {{ \"api\": ({service}, steps: [Work(Fixed(\"50ms\"))], autoscale: ({autoscale})) }})"
     );
-    let fault = |text: &&str| {
-        ron::from_str::<PlannedFault>(text)
-            .map(PlannedFault::from)
-            .unwrap_or_else(|reason| panic!("{text}: {reason}"))
-    };
+    let fault =
+        |text: &&str| ron::from_str::<PlannedFault>(text).unwrap_or_else(|reason| panic!("{text}: {reason}"));
     let faults = faults.iter().map(fault).collect();
     Run { faults, drain: 15, latency: Distribution::Fixed(SimDuration::us(100)), ..Run::new(load, seconds) }
         .record(&graph)

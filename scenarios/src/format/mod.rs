@@ -14,6 +14,8 @@ pub mod limits;
 pub(crate) mod mixed_versions;
 pub(crate) mod object_model;
 pub mod presets;
+#[cfg(not(target_arch = "wasm32"))]
+pub mod rewrite;
 pub mod schema;
 pub(crate) mod short_forms;
 pub mod teaching;

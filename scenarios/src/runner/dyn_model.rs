@@ -2,9 +2,8 @@
 
 use std::any::TypeId;
 
-use models::interface::capabilities::Capabilities;
+use models::interface::capabilities::{Capabilities, capabilities_of, probes_of};
 use models::interface::external::External;
-use models::interface::hooks::{capabilities_of, probes_of};
 use models::interface::progress::Promise;
 use models::interface::runnable::Runnable;
 use models::interface::spans::SpanKind;

@@ -23,8 +23,6 @@ mod overrides;
 mod parse;
 mod path;
 mod print;
-#[cfg(not(target_arch = "wasm32"))]
-pub mod rewrite;
 mod spellings;
 mod tree;
 pub(crate) mod variants;

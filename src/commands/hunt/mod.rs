@@ -143,10 +143,8 @@ impl ValueEnum for StrategyArg {
 pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
     let loaded = scenarios::resolve::load(&args.scenario.scenario, &args.scenario.set)?;
     let seed = args.seed.or(loaded.seed).unwrap_or(1);
-    let folder = folder::open(
-        args.out.as_deref(),
-        if args.shard.is_some() { Contents::Shard } else { Contents::Hunt },
-    )?;
+    let contents = if args.shard.is_some() { Contents::Shard } else { Contents::Hunt };
+    let folder = folder::open(args.out.as_deref(), contents)?;
     if let Some(code) = determinism_guard::check_sample([&loaded], seed) {
         return Ok(code);
     }
@@ -169,16 +167,15 @@ pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
         }
         budget.allows_more(found) && findings.nondeterminism.is_none() && !is_enough(found)
     };
-    let (found, extent) =
-        match args.exhaustive {
-            None => hunt(&loaded, args.options(seed), stop, &mut keep_going)
-                .map(|found| (found, SearchScope::Sample)),
-            Some(changes) => exhaustive::search(&loaded, args.options(seed), changes, stop, &mut keep_going)
-                .map(|Search { found, orders, is_complete, never_restarted }| {
-                    (found, SearchScope::Near { changes, orders, is_complete, never_restarted })
-                }),
+    let options = args.options(seed);
+    let (found, extent) = match args.exhaustive {
+        None => (hunt(&loaded, options, stop, &mut keep_going).map_err(cli_error)?, SearchScope::Sample),
+        Some(changes) => {
+            let Search { found, orders, is_complete, never_restarted } =
+                exhaustive::search(&loaded, options, changes, stop, &mut keep_going).map_err(cli_error)?;
+            (found, SearchScope::Near { changes, orders, is_complete, never_restarted })
         }
-        .map_err(cli_error)?;
+    };
     findings.update(&found.bugs);
     drop(waiting);
     if let Some(code) = findings.nondeterminism {

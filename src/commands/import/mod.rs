@@ -14,8 +14,8 @@ use import::{Basis, Imported};
 use output::{Kind, Reason, Target};
 use scenarios::format::build_id::program;
 use scenarios::format::escape::{file_argument, quoted};
+use scenarios::format::rewrite::Notation;
 use scenarios::format::validated::ValidScenario;
-use scenarios::syntax::rewrite::Notation;
 use serde_json::json;
 use sim_core::types::number::{counted, duration, short, whole};
 

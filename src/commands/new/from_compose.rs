@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use scenarios::format::build_id::program;
 use scenarios::format::escape::{file_argument, visible};
-use scenarios::syntax::rewrite::{Notation, rewrite};
+use scenarios::format::rewrite::{Notation, rewrite};
 
 use super::{new_file, write_schema};
 use crate::cli::error::{CliError, file_error};

@@ -15,8 +15,8 @@ use output::{Kind, Target};
 use scenarios::format::build_id::program;
 use scenarios::format::escape::file_argument;
 use scenarios::format::library;
+use scenarios::format::rewrite::Notation;
 use scenarios::resolve::load;
-use scenarios::syntax::rewrite::Notation;
 
 use crate::cli::error::CliError;
 use crate::commands::show::Format;

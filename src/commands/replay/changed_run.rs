@@ -53,7 +53,7 @@ pub(super) fn judge(capsule: &Capsule, outcome: &Outcome, dir: Option<&Path>) ->
 /// Searches the runs near a capsule's for a failure, and saves the first.
 fn passes_nearby(capsule: &Capsule, outcome: &Outcome) -> Result<bool, CliError> {
     say!("squall: searching nearby seeds and times for a run that fails");
-    let state = confirm_pass(&capsule, outcome);
+    let state = confirm_pass(capsule, outcome);
     match state {
         Recheck::Moved(runs) if capsule.loaded.has_changed_programs => say!(
             "squall: it no longer fails, in this run and {runs} nearby; any edit can hide a race, so also test more seeds"

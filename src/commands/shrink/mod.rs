@@ -140,7 +140,7 @@ fn document(shrunk: &Shrunk, text: &str) -> serde_json::Value {
 
 /// Says whether the regression test of a capsule is likely to find its bug again after a change of timing.
 fn describe_reach(capsule: &Capsule) -> String {
-    let (failing, runs) = failing_nearby(&capsule);
+    let (failing, runs) = failing_nearby(capsule);
     let advice = if failing == 0 { "; a change of timing is likely to make it stale" } else { "" };
     format!(
         "if its fingerprint moves, the test tries {} nearby, of which {failing} fail now{advice}",

@@ -278,7 +278,7 @@ fn run_seeds(
     let seeds = Seeds::of(SeedShard::WHOLE, from, from..until);
     let mut result = meter.follow(|| scenarios::explore::explore(loaded, &seeds, &mut campaign));
     result.look_behind(loaded, wishes.jobs, stop);
-    let found = findings(loaded, result);
+    let found = findings(loaded, &result);
     if let Err(nondeterminism) = found.iter().try_for_each(|finding| determinism::confirm(&finding.capsule)) {
         return Ok(Err(nondeterminism));
     }
@@ -315,7 +315,7 @@ fn run_seeds(
         text.extend(diagnosis.map(|diagnosis| format!("\n{diagnosis}")));
     }
     let has_bug = found.iter().flat_map(|finding| &finding.capsule.check).any(|check| judges(loaded, check));
-    let (code, is_passed) = (explore::exit_code(result), result.as_expected && !result.stopped);
+    let (code, is_passed) = (explore::exit_code(&result), result.as_expected && !result.stopped);
     Ok(Ok((Report { has_bug, ..Report::new(text, result.to_json(), code, is_passed) }, example)))
 }
 

@@ -2,8 +2,8 @@
 
 use scenarios::format::error::ScenarioError;
 use scenarios::format::library;
+use scenarios::format::rewrite::Notation;
 use scenarios::format::validated::ValidScenario;
-use scenarios::syntax::rewrite::Notation;
 use serde_json::json;
 use studies::advise::{Requirements, STARTER};
 

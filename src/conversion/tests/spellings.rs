@@ -1,7 +1,7 @@
 //! A value in a product's own spelling gives the same scenario as in Squall's.
 
+use scenarios::format::rewrite::Notation;
 use scenarios::format::validated::ValidScenario;
-use scenarios::syntax::rewrite::Notation;
 
 use crate::conversion::convert;
 

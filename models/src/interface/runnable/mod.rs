@@ -16,7 +16,7 @@ use sim_core::engine::observer::DynObserver;
 use sim_core::records::Record;
 use sim_core::{Disk, Node, NodeGroup, States, Time, Violation};
 
-use super::hooks::probes_of;
+use super::capabilities::probes_of;
 use super::progress::{Observed, Scope};
 use super::{Cluster, IS_RELEASE_BUILD, Model, NodeState, StateView};
 pub use convergence::Convergence;

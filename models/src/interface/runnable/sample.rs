@@ -4,9 +4,8 @@ use sim_core::records::Unready;
 use sim_core::records::audit::Fact;
 use sim_core::{Peer, SimDuration, States, Time};
 
-use crate::interface::capabilities::Probes;
+use crate::interface::capabilities::{Probes, probes_of};
 use crate::interface::deadlock::Deadlocks;
-use crate::interface::hooks::probes_of;
 use crate::interface::surviving_writes::SurvivingWrites;
 use crate::interface::{Contents, Model, Replicas};
 

@@ -7,7 +7,7 @@ use sim_core::records::Record;
 use sim_core::{Time, Violation, World};
 
 use super::{ClusterSample, Ending, FinalState, SampleKind, Setup, Simulation, Watch};
-use crate::interface::hooks::probes_of;
+use crate::interface::capabilities::probes_of;
 use crate::interface::progress::{Observed, Scope};
 use crate::interface::{Cluster, Model};
 

@@ -290,7 +290,6 @@ impl<R: Record + 'static> Wal<R> {
 
     /// Returns whether the active file is empty.
     #[must_use]
-    #[cfg(test)]
     pub fn is_empty(&self) -> bool {
         self.len == 0
     }

@@ -8,8 +8,7 @@ use sim_core::{
 };
 
 use super::{Cores, LeaseSpec};
-use crate::interface::capabilities::{Capabilities, role_words_of};
-use crate::interface::hooks::capabilities_of;
+use crate::interface::capabilities::{Capabilities, capabilities_of, role_words_of};
 use crate::interface::{Cluster, Model};
 use crate::stores::primary_backup::Reads;
 

@@ -158,16 +158,16 @@ impl<'g> Survey<'g> {
 
     fn obligations(&mut self, call: &Edge) -> Obligations {
         let Reach { effects, writes, reads, revoked, sagas, appliers, .. } = self.call(call);
-        let mut owes = Obligations::default();
-        owes.name =
-            call.route.as_ref().map_or_else(|| call.to.clone(), |route| format!("{}/{route}", call.to));
-        owes.effects = effects.difference(&revoked).cloned().collect();
         // An effect that a step outside the set also applies proves nothing about the set.
         let is_own = |effect: &String| appliers.get(effect) == Some(&1);
         let sets = sagas.into_iter().chain([&effects & &revoked]).filter(|set| !set.is_empty());
-        owes.atomic = sets.map(|set| set.into_iter().filter(is_own).collect()).collect();
-        (owes.writes, owes.reads) = (writes.into_iter().collect(), reads.into_iter().collect());
-        owes
+        Obligations {
+            name: call.route.as_ref().map_or_else(|| call.to.clone(), |route| format!("{}/{route}", call.to)),
+            effects: effects.difference(&revoked).cloned().collect(),
+            atomic: sets.map(|set| set.into_iter().filter(is_own).collect()).collect(),
+            writes: writes.into_iter().collect(),
+            reads: reads.into_iter().collect(),
+        }
     }
 
     fn call(&mut self, edge: &Edge) -> Reach {

@@ -6,8 +6,7 @@ use sim_core::nodes::Effect;
 use sim_core::observers::recording::StateSnapshot;
 use sim_core::{Context, Node, Peer, Reply, Request, RequestId, SimDuration, SyncId, SyncResult, Time};
 
-use crate::interface::capabilities::StartUpWait;
-use crate::interface::hooks::start_up_wait_of;
+use crate::interface::capabilities::{StartUpWait, start_up_wait_of};
 use crate::interface::surviving_writes::SurvivingWrites;
 use crate::interface::{Contents, Model, NodeState, StateView};
 use crate::kit::embedding::Embedding;

@@ -2,10 +2,10 @@
 
 use sim_core::types::describe::Shape;
 
-use super::Document;
-use super::comment::{MODELINE, marked};
-use super::data::write::Data;
 use crate::format::error::ScenarioError;
+use crate::syntax::Document;
+use crate::syntax::comment::{MODELINE, marked};
+use crate::syntax::data::write::Data;
 
 /// How a file is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
