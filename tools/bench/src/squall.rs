@@ -3,9 +3,9 @@
 use std::hint::black_box;
 use std::time::Instant;
 
-use sim_core::{Context, Distribution, LinkConfig, Node, Peer, Ratio, SimDuration, Time, World};
-use sim_core::env::network::LinkRngScope;
 use sim_core::engine::WorldConfig;
+use sim_core::env::network::LinkRngScope;
+use sim_core::{Context, Distribution, LinkConfig, Node, Peer, Ratio, SimDuration, Time, World};
 
 use crate::worker::{Measured, Slices};
 

@@ -4,13 +4,13 @@ use std::io;
 use std::sync::LazyLock;
 
 use async_bench::{HEAD_START, LATENCY, PORT, Payload, Workload, echo, exchange, measure};
+use scenarios::format::schema::registry;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::RunOptions;
 use serde::{Deserialize, Serialize};
 use squall_tokio::net::{TcpListener, TcpStream};
 use squall_tokio::{Node, Service, Tokio};
 use tokio::time::sleep;
-use scenarios::format::validated::ValidScenario;
-use scenarios::format::schema::registry;
-use scenarios::runner::RunOptions;
 
 static WORKLOAD: LazyLock<Workload> = LazyLock::new(Workload::chosen);
 
