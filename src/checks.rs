@@ -8,7 +8,5 @@ pub use checks::properties::custom::{Check, Finished};
 
 /// The result of a check, with a constructor for each kind.
 pub mod verdict {
-    pub use checks::verdict::{
-        DetailedVerdict, Verdict, Witness, WitnessEdge, fail, pass, unknown, with_detail,
-    };
+    pub use checks::verdict::{DetailedVerdict, Verdict, Witness, WitnessEdge, fail, pass, told, unknown};
 }

@@ -61,7 +61,7 @@ pub(crate) fn nothing_to_check(missing: &str) -> String {
 
 /// Adds a one-line explanation to a verdict. `passed` is the line for a pass.
 #[must_use]
-pub fn with_detail(verdict: Verdict, passed: &str) -> DetailedVerdict {
+pub fn told(verdict: Verdict, passed: &str) -> DetailedVerdict {
     let detail = match &verdict {
         Verdict::Pass => passed.to_string(),
         Verdict::Fail(witness) => format!("{}: {}", witness.anomaly, witness.headline),

@@ -81,10 +81,7 @@ impl Check for Tickets {
     const NAME: &'static str = "Tickets";
     const SUMMARY: &'static str = "tickets are numbered without a gap";
     fn judge(&self, run: &Finished<'_>) -> DetailedVerdict {
-        verdict::with_detail(
-            check_object(&run.record.history, self, &Options::default()),
-            "no ticket is missing",
-        )
+        verdict::told(check_object(&run.record.history, self, &Options::default()), "no ticket is missing")
     }
 }
 

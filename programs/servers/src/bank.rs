@@ -28,7 +28,7 @@ impl Check for Bank {
             &QueryArgs { model: "bank", bounds, ..QueryArgs::default() },
             |_| {},
         );
-        verdict::with_detail(verdict, &format!("every read has the total {}", ACCOUNTS * BALANCE))
+        verdict::told(verdict, &format!("every read has the total {}", ACCOUNTS * BALANCE))
     }
 }
 

@@ -78,7 +78,7 @@ impl Check for FinalSum {
         if reads == 0 && !verdict.is_fail() {
             return no_final_read(self.after);
         }
-        verdict::with_detail(verdict, &format!("the sum is right in {}", counted(reads, "final read")))
+        verdict::told(verdict, &format!("the sum is right in {}", counted(reads, "final read")))
     }
 }
 
@@ -138,10 +138,7 @@ impl Check for SetFull {
                 }) else {
                     let headline =
                         format!("{} returned {item}, which nobody had added", server(record, index));
-                    return verdict::with_detail(
-                        verdict::fail("phantom element", headline, vec![index]).0,
-                        "",
-                    );
+                    return verdict::told(verdict::fail("phantom element", headline, vec![index]).0, "");
                 };
                 element.shown_by.get_or_insert(index);
             }
@@ -153,7 +150,7 @@ impl Check for SetFull {
             let mut lost: Vec<_> = elements.iter().filter(|(value, _)| !present.contains(*value)).collect();
             lost.retain(|(_, element)| element.shown_by.is_some_and(is_known));
             if let Some((value, element)) = lost.iter().min_by_key(|(_, element)| element.added_by) {
-                return verdict::with_detail(lost_element(record, value, element, index, lost.len()), "");
+                return verdict::told(lost_element(record, value, element, index, lost.len()), "");
             }
             final_reads += 1;
         }

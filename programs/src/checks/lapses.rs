@@ -32,7 +32,7 @@ impl Check for Challenge {
             return verdict::unknown("nothing to check: the run has no final reads of transactions or logs");
         }
         let found = unreplicated(run.record).next().map(Box::new);
-        verdict::with_detail(found.map_or(Verdict::Pass, Verdict::Fail), "no read misses an old update")
+        verdict::told(found.map_or(Verdict::Pass, Verdict::Fail), "no read misses an old update")
     }
 }
 

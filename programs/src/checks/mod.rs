@@ -60,7 +60,7 @@ impl Check for Echoes {
         let args = QueryArgs { model: "echo", ..QueryArgs::default() };
         let verdict =
             ask(run.record, &args, |entry| entry.operation.call = Method::Echo.call(payload(entry)));
-        verdict::with_detail(verdict, "every reply has its request's payload")
+        verdict::told(verdict, "every reply has its request's payload")
     }
 }
 
@@ -72,7 +72,7 @@ impl Check for UniqueIds {
         let args = QueryArgs { model: "unique-ids", ..QueryArgs::default() };
         let verdict =
             ask(run.record, &args, |entry| entry.operation.call = Method::Generate.call(Value::Nil));
-        verdict::with_detail(verdict, &format!("{}, all different", counted(successes(run.record), "id")))
+        verdict::told(verdict, &format!("{}, all different", counted(successes(run.record), "id")))
     }
 }
 
@@ -89,7 +89,7 @@ impl Check for KafkaLogs {
         let verdict = or_else(verdict, || {
             offsets::wrong_commit(run.record).or_else(|| offsets::unseen_record(run.record, true))
         });
-        verdict::with_detail(verdict, "no record lost, duplicated, skipped or reordered")
+        verdict::told(verdict, "no record lost, duplicated, skipped or reordered")
     }
 }
 
@@ -116,7 +116,7 @@ impl Check for Isolation {
         let passed = format!("{}: {}", counted(successes(run.record), "transaction"), models.join(", "));
         let more =
             || transactions::garbage_read(run.record).or_else(|| transactions::dirty_write(run.record));
-        verdict::with_detail(or_else(ask(run.record, &args, |_| {}), more), &passed)
+        verdict::told(or_else(ask(run.record, &args, |_| {}), more), &passed)
     }
 }
 

@@ -168,7 +168,7 @@ impl<'r> Trail<'r> {
         let entries =
             requests.iter().filter_map(|request| Some(self.operations.get(request)?.index)).collect();
         let witness = Witness { anomaly: anomaly.into(), headline, story, entries, ..Witness::default() };
-        verdict::with_detail(Verdict::Fail(Box::new(witness)), "")
+        verdict::told(Verdict::Fail(Box::new(witness)), "")
     }
 }
 

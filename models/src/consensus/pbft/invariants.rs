@@ -20,6 +20,7 @@ impl Observer<Member> for Invariants {
         self.0.involved()
     }
 
+    #[inline(always)]
     fn after(&mut self, step: &Step<'_, Member>) -> ControlFlow<Violation> {
         self.check(step.at, step.node, step.states.get(step.node))
     }

@@ -131,7 +131,7 @@ fn run_check(
     let session = |guarantee| {
         let verdict = sessions::check(named, guarantee, &Value::Nil);
         let verdict = vacuity::unless_vacuous(verdict, || vacuity::session_vacuity(history, guarantee));
-        verdict::with_detail(verdict, "no violation in any session")
+        verdict::told(verdict, "no violation in any session")
     };
     match check {
         CheckSpec::ReadYourWrites => session(Guarantee::ReadYourWrites),
@@ -140,16 +140,16 @@ fn run_check(
         CheckSpec::WritesFollowReads => session(Guarantee::WritesFollowReads),
         CheckSpec::NoStaleReads => fresh(named),
         CheckSpec::Converges(after) => {
-            verdict::with_detail(convergence::check(named, *after), "reads agree once writes have settled")
+            verdict::told(convergence::check(named, *after), "reads agree once writes have settled")
         }
         CheckSpec::ReplicasConverge(within) => {
-            verdict::with_detail(agreement::check(record, *within), "all replicas converged")
+            verdict::told(agreement::check(record, *within), "all replicas converged")
         }
         CheckSpec::Durable(after) => {
-            verdict::with_detail(durability::check_run(record, *after), "no lost or resurrected writes")
+            verdict::told(durability::check_run(record, *after), "no lost or resurrected writes")
         }
         CheckSpec::NoLostUpdates(after) => {
-            verdict::with_detail(lost_update::check(named, *after, &Value::Nil), "no write was lost")
+            verdict::told(lost_update::check(named, *after, &Value::Nil), "no write was lost")
         }
         CheckSpec::Delivery { after, pipelined, retention, retention_records, compacted } => {
             let age = retention.map(Retention::For);
@@ -228,7 +228,7 @@ fn fresh(named: NamedHistory<'_>) -> DetailedVerdict {
     let none = staleness::Bound { versions: Some(0), time: None };
     let verdict = staleness::check(named, none, &Value::Nil);
     let verdict = vacuity::unless_vacuous(verdict, || vacuity::freshness_vacuity(named.history));
-    verdict::with_detail(verdict, "no read missed a completed write")
+    verdict::told(verdict, "no read missed a completed write")
 }
 
 /// Checks that a log neither lost, duplicated nor reordered records, allowing for the retention rules in `keeps`.
@@ -245,18 +245,18 @@ fn delivered(
     } else {
         retained::check_run(record, after, clients, &keeps)
     };
-    verdict::with_detail(verdict, "no record lost, duplicated or out of order")
+    verdict::told(verdict, "no record lost, duplicated or out of order")
 }
 
 /// Checks that consumers applied each record's effect as the delivery guarantee requires.
 fn effect(record: &Record, after: SimDuration, may_repeat: bool, may_lose: bool) -> DetailedVerdict {
     let promise = DeliveryGuarantee { after, may_repeat, may_lose };
-    verdict::with_detail(consumed::check_run(record, &promise), "no effect lost, repeated or out of order")
+    verdict::told(consumed::check_run(record, &promise), "no effect lost, repeated or out of order")
 }
 
 fn atomic_effects(record: &Record, after: SimDuration, may_repeat: bool) -> DetailedVerdict {
     let verdict = effects::check_run(record, after, may_repeat);
-    verdict::with_detail(verdict, "every effect is in all places or in none")
+    verdict::told(verdict, "every effect is in all places or in none")
 }
 
 /// Adds a "did you mean" suggestion to the result for a metric that the run lacks.

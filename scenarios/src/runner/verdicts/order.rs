@@ -5,7 +5,7 @@ use checks::consistency::linearizability::{Model, Options, decide};
 use checks::consistency::vacuity;
 use checks::consistency::weak::sequential;
 use checks::histories::key_names::NamedHistory;
-use checks::verdict::{DetailedVerdict, Verdict, unknown, with_detail};
+use checks::verdict::{DetailedVerdict, Verdict, told, unknown};
 use sim_core::clients::ClientConfig;
 use sim_core::{Answer, Call, Entry, History, Outcome, Value};
 
@@ -106,5 +106,5 @@ fn detailed(mut verdict: Verdict, history: &History, passed: &str) -> DetailedVe
         witness.entries.sort_by_key(|index| end(&history.entries[*index]));
     }
     let missing = || NamedHistory::from(history).order_vacuity();
-    with_detail(vacuity::unless_vacuous(verdict, missing), passed)
+    told(vacuity::unless_vacuous(verdict, missing), passed)
 }
