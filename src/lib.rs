@@ -16,7 +16,7 @@
 //!
 //! # Your own model
 //!
-//! Implement [`Model`](models::interface::Model) for your protocol to get every feature that the built-in models have. [`main!`]
+//! Implement [`Model`](models::Model) for your protocol to get every feature that the built-in models have. [`main!`]
 //! provides the whole command line; [`testing`] runs scenarios in `cargo test`:
 //!
 //! ```no_run

@@ -177,7 +177,7 @@ pub trait AuditProbe<N: Node> {
     /// Returns what each operation must do.
     fn contract(&self) -> Contract;
 
-    /// Like [`Model::groups`](super::Model::groups), for nodes that record facts. Recording them must not change the run.
+    /// Like [`Model::groups`], for nodes that record facts. Recording them must not change the run.
     fn audited_groups(&self, cluster: &Cluster) -> Vec<NodeGroup<N::Config>>;
 
     /// Returns the facts at the end of a run: the work that remains, and the contents of the stores.

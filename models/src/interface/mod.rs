@@ -284,7 +284,6 @@ pub struct ObservedAt {
     /// Simulated time, free of clock error.
     pub at: Time,
     /// The inspected node's clock.
-    #[doc(hidden)]
     pub clock: Clock,
 }
 
@@ -344,6 +343,7 @@ pub struct Cluster {
     #[doc(hidden)]
     pub disk: DiskConfig,
     /// Clock error of each node.
+    #[doc(hidden)]
     pub clock: ClockConfig,
     /// Zones to which nodes are assigned in rotation. If empty, nodes are spread over all zones.
     pub places: Vec<String>,

@@ -144,10 +144,10 @@ impl<'a, N: EngineNode> States<'a, N> {
     }
 }
 
+#[doc(hidden)]
 impl<'a> States<'a, AnyNode> {
     /// Returns a view of these type-erased nodes as type `N`, using `typed` to downcast each one.
     #[must_use]
-    #[doc(hidden)]
     pub fn typed<N: EngineNode>(self, typed: fn(&AnyNode) -> Option<&N>) -> States<'a, N> {
         match self.0 {
             Nodes::Typed(slots) => States(Nodes::Erased(slots, typed), self.1),

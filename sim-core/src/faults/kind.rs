@@ -49,6 +49,7 @@ macro_rules! fault_kinds {
             }
 
             #[must_use]
+            #[doc(hidden)]
             pub fn area(&self) -> FaultArea {
                 match self {
                     $(FaultKind::$fault => FaultArea::$area,)*

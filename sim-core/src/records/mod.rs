@@ -242,6 +242,7 @@ impl Record {
 
     /// Returns the limit that ended the run, if any.
     #[must_use]
+    #[doc(hidden)]
     pub fn limit(&self) -> Option<Limit> {
         if let Some(Abort::Limit(limit)) = self.abort { Some(limit) } else { None }
     }

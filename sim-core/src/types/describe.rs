@@ -65,7 +65,6 @@ pub struct Description {
     /// True if the members are enum variants rather than fields.
     pub is_enum: bool,
     /// The type's fields or variants.
-    #[doc(hidden)]
     pub members: Cow<'static, [Member]>,
 }
 
@@ -238,6 +237,7 @@ impl Shape {
 
     /// Returns the fields or variants, after unwrapping all options and lists.
     #[must_use]
+    #[doc(hidden)]
     pub fn members(self) -> Cow<'static, [Member]> {
         match self.item() {
             Shape::Fields(fields) => Cow::Borrowed(fields),

@@ -3,7 +3,7 @@
 //! cycles as anomalies, and reports which consistency models are ruled out and which may still hold.
 //!
 //! With append-only lists ([`Workload::ListAppend`]), one read reveals the order of all earlier versions. With
-//! registers ([`Workload::RwRegister`]), only part of that order can be inferred, and [`definition`] decides
+//! registers ([`Workload::RwRegister`]), only part of that order can be inferred, and `definition` decides
 //! the rest. Predicate reads are not supported, and there is no timeout.
 
 mod analysis;

@@ -5,7 +5,7 @@
 //! Snapshot isolation holds if every cycle has two adjacent anti-dependencies (Cerone & Gotsman, "Analysing Snapshot
 //! Isolation", PODC'16). The pruning follows Huang et al., "Efficient Black-box Checking of Snapshot Isolation in
 //! Databases" (VLDB'23), without their solver. The problem is NP-complete (Biswas & Enea, OOPSLA'19), so the verdict is
-//! unknown beyond fixed size limits, unless [`super::schedule`] decides the history.
+//! unknown beyond fixed size limits, unless `super::schedule` decides the history.
 
 use sim_core::Value;
 

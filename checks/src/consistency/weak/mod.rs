@@ -1,7 +1,7 @@
 //! Checkers for consistency models weaker than linearizability.
 //!
 //! - [`isolation`]: read committed, read atomic and causal convergence.
-//! - [`causal_memory`]: causal consistency without a common order of writes.
+//! - `causal_memory`: causal consistency without a common order of writes.
 //! - [`sessions`]: the four session guarantees.
 //! - [`convergence`]: reads eventually agree.
 //! - [`agreement`]: replica states eventually agree.
@@ -10,7 +10,7 @@
 //! - [`lost_update`]: acknowledged writes overwritten by writers that had not seen them.
 //! - [`sequential`]: a total order of operations that respects each session's order.
 //!
-//! A register's value identifies its writer. [`ambiguity`] handles the reads of values that do not.
+//! A register's value identifies its writer. `ambiguity` handles the reads of values that do not.
 
 mod accesses;
 pub mod agreement;

@@ -1,7 +1,7 @@
 //! Metrics that count session anomalies (reads older than what the session already saw) and lost acknowledged writes,
 //! per run and per phase. They require registers. A repeated value counts as its newest possible version.
 //!
-//! An anomaly or loss counts only if the record proves it ([`crate::consistency::weak::lost_writes`],
+//! An anomaly or loss counts only if the record proves it (`crate::consistency::weak::lost_writes`,
 //! [`crate::consistency::weak::reported_losses`]). A metric is absent if there was nothing to check: no session touched a key twice, or no
 //! replica was sampled after a write. `weak::sessions` and `weak::durability` produce the witnesses.
 

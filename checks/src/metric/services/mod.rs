@@ -5,7 +5,7 @@
 //! Models must use these measure names: `requests`, `errors`, `turned away`, `latency p50 us`, `latency p99 us`,
 //! `utilisation %`, `queue`, and for an edge `calls a→b`, `attempts a→b`, `failures a→b`, `lesser a→b`, `breaker a→b`,
 //! `hosts open a→b`. Per-window percentiles cannot be combined, so the summary has those of the median window and the
-//! worst window. [`tables`] exports the data as CSV.
+//! worst window. `tables` exports the data as CSV.
 
 pub mod cost;
 pub mod edges;
