@@ -137,8 +137,8 @@ fn the_changed_settings_repeat_a_failure() {
     assert!(find(&loaded, 1, 96, &mut repeats).expect("a hunt").is_none());
     let (of_model, others): (Vec<&str>, Vec<&str>) = seen.iter().partition(|path| path.starts_with("model."));
     assert!(!of_model.is_empty());
-    let expected = "changes clients clients[0].count clients[0].load clients[0].workload.keys clients[0].workload.operations \
-                    cluster.disk.sync cluster.nodes faults network.link.latency run.drain run.duration \
+    let expected = "clients clients[0].count clients[0].load clients[0].workload.keys clients[0].workload.operations \
+                    cluster.disk.sync cluster.nodes faults interventions network.link.latency run.drain run.duration \
                     run.quiet_period run.recovery";
     assert_eq!(others.join(" "), expected);
 }
@@ -194,7 +194,7 @@ fn a_setting_that_the_user_gave_stays() {
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_hunt_that_keeps_the_settings_only_adds_faults_and_changes() {
     let changed = rounds(&light(&["run.quiet_period=100ms"]), None, true, 2).changed;
-    assert!(changed.keys().eq(["changes", "faults"]), "{changed:?}");
+    assert!(changed.keys().eq(["faults", "interventions"]), "{changed:?}");
 }
 
 #[test]

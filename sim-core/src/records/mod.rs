@@ -164,7 +164,6 @@ pub struct DeadlockReport {
 pub struct Unready {
     pub node: Peer,
     /// Time after the last fault in which it must become ready.
-    #[doc(hidden)]
     pub limit: SimDuration,
     pub reason: String,
     /// The last lines that it has written.
