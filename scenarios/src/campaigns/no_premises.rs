@@ -3,10 +3,10 @@
 use super::folder::Folder;
 use crate::format::error::ScenarioError;
 
-pub(crate) struct PremiseFile;
+pub struct PremiseFile;
 
 impl PremiseFile {
-    pub(crate) fn read(_: &Folder, _: &str) -> Result<PremiseFile, ScenarioError> {
+    pub fn read(_: &Folder, _: &str) -> Result<PremiseFile, ScenarioError> {
         Ok(PremiseFile)
     }
 
@@ -14,7 +14,7 @@ impl PremiseFile {
         None
     }
 
-    pub(crate) fn failure_of_shard(&self) -> Option<String> {
+    pub fn failure_of_shard(&self) -> Option<String> {
         None
     }
 
