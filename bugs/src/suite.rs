@@ -4,6 +4,7 @@ use scenarios::format::error::ScenarioError;
 use scenarios::format::schema::CheckSpec;
 use scenarios::syntax::Document;
 use serde::{Deserialize, Serialize};
+use sim_core::ConfigError;
 use sim_core::Describe;
 use sim_core::clients::ClientConfig;
 use sim_core::faults::PlannedFault;
@@ -53,9 +54,6 @@ pub struct SuiteTest {
     pub programs: Vec<String>,
 }
 
-/// A field of a test, and what is wrong with it.
-type InvalidField = (&'static str, String);
-
 impl Suite {
     /// Reads a suite in YAML, JSON or RON, and returns each test with what `prepare` makes of it.
     ///
@@ -64,7 +62,7 @@ impl Suite {
     pub fn parse<T>(
         text: &str,
         path: &str,
-        prepare: &dyn Fn(&SuiteTest) -> Result<T, InvalidField>,
+        prepare: &dyn Fn(&SuiteTest) -> Result<T, ConfigError>,
     ) -> Result<Vec<(SuiteTest, T)>, ScenarioError> {
         let document = Document::parse(text, path, Suite::SHAPE, &[])?;
         let Suite { options, mut tests } = document.read()?;
@@ -80,15 +78,16 @@ impl Suite {
         }
         let mut prepared = Vec::new();
         for (index, test) in tests.iter().enumerate() {
-            let error =
-                |field, reason: &str| document.error_at(&format!("tests[{index}].{field}"), reason, &[]);
+            let error = |field: &str, reason: &str| {
+                document.error_at(&format!("tests[{index}].{field}"), reason, &[])
+            };
             if tests[..index].iter().any(|other| other.name == test.name) {
                 return Err(error("name", "an earlier test has this name; choose another").into());
             }
             if !(test.points.is_finite() && test.points >= 0.0) {
                 return Err(error("points", "use a number from 0 up").into());
             }
-            prepared.push((test.clone(), prepare(test).map_err(|(field, reason)| error(field, &reason))?));
+            prepared.push((test.clone(), prepare(test).map_err(|wrong| error(&wrong.path, &wrong.message))?));
         }
         Ok(prepared)
     }

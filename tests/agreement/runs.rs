@@ -80,9 +80,15 @@ fn assert_agree(name: &str, set: &[&str]) -> (Value, bool) {
 
 fn assert_same_runs(found: &Exploration, expected: &Value) {
     let found: Value = serde_json::from_str(&found.to_json()).expect("JSON");
-    for key in ["fingerprint", "runs", "failed", "undecided", "marks", "metrics"] {
-        assert_eq!(found[key], expected[key], "{key}");
+    for key in ["fingerprint", "runs", "failed", "unknown", "marks", "metrics"] {
+        assert_eq!(found.get(key).expect(key), &expected[key], "{key}");
     }
+    // The command that replays a failure has the overrides, which a scenario in code lacks.
+    let failures = |document: &Value| -> Vec<Value> {
+        let failures = document["failures"].as_array().expect("a list").iter();
+        failures.map(|failure| json!([failure["seed"], failure["check"], failure["detail"]])).collect()
+    };
+    assert_eq!(failures(&found), failures(expected));
 }
 
 /// Returns the number of events of a library scenario's first seed.

@@ -168,11 +168,11 @@ fn every_fault_has_a_test_that_the_book_names() {
         files.iter().map(|file| fs::read_to_string(engine.join(file)).expect("a file of tests")).collect();
     let named: Vec<&str> = devtools::book::fault_origins::ORIGINS.iter().map(|(name, ..)| *name).collect();
     let all: Vec<&str> = sim_core::faults::FaultKind::CATALOGUE.iter().map(|(name, _)| *name).collect();
-    assert!(named.iter().all(|name| all.contains(name)), "{named:?}");
+    assert_eq!(named, all[..named.len()]);
     for (fault, _, test) in devtools::book::fault_origins::ORIGINS {
         assert!(tests.contains(&format!("#[test]\nfn {test}()")), "{fault}: there is no test {test}");
     }
-    for fault in all.iter().filter(|fault| !named.contains(fault)) {
+    for fault in &all[named.len()..] {
         assert!(tests.contains(&format!("Fault::{fault}")), "no test of sim-core injects {fault}");
     }
     let page = vocabulary::vocabulary();

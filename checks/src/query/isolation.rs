@@ -141,7 +141,7 @@ pub(super) fn by_values(named: NamedHistory<'_>, initial: &Value) -> Option<Verd
         Outcome::Ok(Told::Txn(steps)) => steps.iter().any(|step| matches!(step, MicroOp::Read(_, None))),
         _ => false,
     };
-    match version_search::check_unique(named, OrderConstraint::RealTime, initial) {
+    match version_search::check_unique(named, OrderConstraint::RealTime, initial, "serializability") {
         Verdict::Pass => Some(Verdict::Pass),
         Verdict::Fail(witness) if !named.history.entries.iter().any(is_open) => Some(Verdict::Fail(witness)),
         _ => None,

@@ -112,7 +112,7 @@ impl Model for Contention {
         }
         sim_core::policy::retry::RetryConfig { attempts: 1, backoff: self.backoff, budget: None }
             .validate()
-            .map_err(|reason| ConfigError::new("backoff", reason))
+            .map_err(|error| error.within("backoff"))
     }
 
     fn offers(&self, _: &Call) -> bool {

@@ -2,7 +2,6 @@
 //! Topics, task queues and the consumers of logs all follow it.
 
 use sim_core::policy::backoff::Backoff;
-use sim_core::policy::retry::RetryConfig;
 use sim_core::{Rng, SimDuration};
 
 /// Limit and backoff of redeliveries.
@@ -62,10 +61,5 @@ impl Redelivery {
     /// Returns whether a message is a dead letter after this number of unsuccessful deliveries.
     pub(crate) fn is_exhausted(&self, deliveries: u32) -> bool {
         self.attempts.is_some_and(|attempts| deliveries >= attempts)
-    }
-
-    /// Checks the backoff, and returns the reason if it is invalid.
-    pub(crate) fn check_backoff(&self) -> Result<(), String> {
-        RetryConfig { attempts: 1, backoff: self.backoff, budget: None }.validate()
     }
 }

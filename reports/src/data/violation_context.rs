@@ -3,6 +3,7 @@
 use checks::histories::KeyNames;
 use sim_core::records::terminology::MethodNames;
 use sim_core::records::{NodeInfo, Record};
+use sim_core::types::value::Arguments;
 use sim_core::{Call, History, MicroOp, Operation, Peer, Time};
 
 use crate::data::lanes::{end_ns, end_of_history};
@@ -98,14 +99,16 @@ impl<'a> ViolationContext<'a> {
         if self.methods.name_of(&operation.call).is_some() {
             return self.methods.describe(operation);
         }
-        let text = checks::histories::workload_call(&operation.call).unwrap_or_else(|| operation.to_string());
-        let Some(names) = self.names else { return text };
+        if let Some(text) = checks::histories::workload_call(&operation.call) {
+            return text;
+        }
+        let Some(names) = self.names else { return operation.to_string() };
         if let Call::Txn(steps) = &operation.call {
             let words = std::iter::once(operation.call.name().to_owned());
             return words.chain(steps.iter().map(|step| names.step(step))).collect::<Vec<_>>().join(" ");
         }
-        let Some(key) = operation.key else { return text };
-        text.replacen(&format!(" x{key}"), &format!(" {}", names.key_label(key)), 1)
+        let Some(key) = operation.key else { return operation.to_string() };
+        format!("{} {}{}", operation.call.name(), names.key_label(key), Arguments(&operation.call))
     }
 
     /// Formats one step of a transaction. Uses the original key name if known.

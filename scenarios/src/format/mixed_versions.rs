@@ -1,9 +1,10 @@
 //! Per-node model settings: mixed-version clusters, and upgrades that take effect at a node's next boot.
 
 use sim_core::engine::nodes::any_node::AnyConfig;
+use sim_core::types::config_error::InvalidSetting;
 use sim_core::{ConfigError, NodeGroup, Time};
 
-use crate::format::schema::{AnyModel, InvalidSetting, Scenario};
+use crate::format::schema::{AnyModel, Scenario};
 
 /// Returns the scenario's node groups with `cluster.versions` applied.
 pub(crate) fn groups(scenario: &Scenario, model: &dyn AnyModel) -> Vec<NodeGroup<AnyConfig>> {

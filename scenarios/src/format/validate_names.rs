@@ -4,14 +4,14 @@
 //! The engine checks the names of nodes, zones and groups. Metric names are known only after a run.
 
 use indexmap::IndexSet;
-use sim_core::faults::validate_names::UndefinedName;
 use sim_core::faults::{Trigger, TriggerCondition};
+use sim_core::types::config_error::InvalidSetting;
 use sim_core::{ConfigError, Target, Vocabulary};
 
 use crate::format::schema::{CheckSpec, Scenario, Stop};
 
 /// Checks the names used in faults, the stop condition and checks against the model's vocabulary.
-pub(crate) fn validate(scenario: &Scenario, words: &Vocabulary) -> Result<(), UndefinedName> {
+pub(crate) fn validate(scenario: &Scenario, words: &Vocabulary) -> Result<(), InvalidSetting> {
     check_groups_of_roles(scenario, words)?;
     check_roles_of_parts(scenario, words)?;
     words.check_plan(&scenario.fault_plan())?;
@@ -33,7 +33,7 @@ pub(crate) fn validate(scenario: &Scenario, words: &Vocabulary) -> Result<(), Un
 }
 
 /// Checks the group in each target of the form `Role("group/role")`.
-fn check_groups_of_roles(scenario: &Scenario, words: &Vocabulary) -> Result<(), UndefinedName> {
+fn check_groups_of_roles(scenario: &Scenario, words: &Vocabulary) -> Result<(), InvalidSetting> {
     for (i, fault) in scenario.fault_plan().iter().enumerate() {
         let (Target::Role(target) | Target::NotRole(target)) = &fault.target else { continue };
         let Some((group, _)) = words.split_role(target) else { continue };
@@ -42,14 +42,14 @@ fn check_groups_of_roles(scenario: &Scenario, words: &Vocabulary) -> Result<(), 
         if !names.iter().any(|name| name == group) {
             let message = format!("there is no group \"{group}\"; there are {}", names.join(", "));
             let path = format!("faults[{i}].target");
-            return Err(UndefinedName { error: ConfigError { path, message }, names });
+            return Err(InvalidSetting { error: ConfigError { path, message }, names });
         }
     }
     Ok(())
 }
 
 /// Checks roles against the parts that this scenario has. A vocabulary lists those of all parts that a model can have.
-fn check_roles_of_parts(scenario: &Scenario, words: &Vocabulary) -> Result<(), UndefinedName> {
+fn check_roles_of_parts(scenario: &Scenario, words: &Vocabulary) -> Result<(), InvalidSetting> {
     let Some(roles) = scenario.model.get().capabilities().roles else { return Ok(()) };
     let check = |path: String, group: Option<&str>, role: &str| {
         let known = roles.role_words(group);
@@ -61,7 +61,7 @@ fn check_roles_of_parts(scenario: &Scenario, words: &Vocabulary) -> Result<(), U
         let list = if names.is_empty() { "none".into() } else { names.join(", ") };
         let owner = group.map_or("this model".into(), |group| format!("\"{group}\""));
         let message = format!("no node of {owner} has the role \"{role}\"; there are: {list}");
-        Err(UndefinedName { error: ConfigError { path, message }, names })
+        Err(InvalidSetting { error: ConfigError { path, message }, names })
     };
     for (i, fault) in scenario.fault_plan().iter().enumerate() {
         if let Target::Role(target) | Target::NotRole(target) = &fault.target {

@@ -11,14 +11,14 @@ use sim_core::clients::ClientConfig;
 use sim_core::clients::workload::OperationKind;
 use sim_core::env::cpu::Overflow;
 use sim_core::faults::target::Names;
-use sim_core::faults::validate_names::UndefinedName;
 use sim_core::faults::{Fault, Trigger};
 use sim_core::policy::backoff::Backoff;
 use sim_core::policy::{Guard, Layer};
+use sim_core::types::config_error::InvalidSetting;
 use sim_core::{Bytes, ConfigError, Distribution, LinkConfig, Load, SimDuration};
 
 use crate::format::schema::load::has_entry_points;
-use crate::format::schema::{AnyModel, CheckSpec, Expect, InvalidSetting, Scenario};
+use crate::format::schema::{AnyModel, CheckSpec, Expect, Scenario};
 use crate::format::{limits, mixed_versions, validate_names};
 
 /// Maximum number of nodes, and also of clients, in a scenario.
@@ -26,25 +26,22 @@ pub(crate) const PEERS_MAX: u64 = 20_000_000;
 
 /// Checks that the parts of a scenario are consistent with each other.
 pub(crate) fn validate(scenario: &Scenario) -> Result<(), InvalidSetting> {
-    let plain = |error| InvalidSetting { error, names: Vec::new() };
-    validate_sizes(scenario).map_err(plain)?;
-    validate_prices(scenario).map_err(plain)?;
+    validate_sizes(scenario)?;
+    validate_prices(scenario)?;
     let model = scenario.model.get();
     validate_model(scenario, model)?;
     mixed_versions::validate(scenario)?;
-    validate_clients(scenario).map_err(plain)?;
-    let calls = model.validate_clients(&scenario.cluster.machines(), &scenario.clients);
-    calls.map_err(plain)?;
-    validate_triggers(scenario).map_err(plain)?;
-    validate_first_faults(scenario).map_err(plain)?;
-    validate_run(scenario).map_err(plain)?;
+    validate_clients(scenario)?;
+    model.validate_clients(&scenario.cluster.machines(), &scenario.clients)?;
+    validate_triggers(scenario)?;
+    validate_first_faults(scenario)?;
+    validate_run(scenario)?;
     let lacks_invariants = !scenario.checks.is_empty() && !scenario.checks.contains(&CheckSpec::Invariants);
     if lacks_invariants && model.capabilities().requires_invariants {
         fail(
             "checks",
             "without `Invariants`, the test's invariants would not run; add checks with `checks+=`",
-        )
-        .map_err(plain)?;
+        )?;
     }
     validate_checks(scenario)
 }
@@ -74,25 +71,22 @@ fn validate_sizes(scenario: &Scenario) -> Result<(), ConfigError> {
 
 fn validate_prices(scenario: &Scenario) -> Result<(), ConfigError> {
     let checked = scenario.cluster.prices.unwrap_or_default().check();
-    checked.or_else(|(field, reason)| fail(format!("cluster.prices.{field}"), reason))
+    checked.map_err(|error| error.within("cluster.prices"))
 }
 
 /// Checks the model's settings against the rest of the scenario.
 fn validate_model(scenario: &Scenario, model: &dyn AnyModel) -> Result<(), InvalidSetting> {
     let (machines, facts) = (scenario.cluster.machines(), model.constants());
-    let of_model = |ConfigError { path: field, message }| {
-        let dot = if field.is_empty() { "" } else { "." };
-        let is_of_cluster = field.starts_with("cluster.");
-        let path = if is_of_cluster { field } else { format!("model.{}{dot}{field}", facts.name) };
-        InvalidSetting { error: ConfigError { path, message }, names: Vec::new() }
+    let of_model = |error: ConfigError| {
+        let is_of_cluster = error.path.starts_with("cluster.");
+        if is_of_cluster { error } else { error.within(&format!("model.{}", facts.name)) }
     };
     model.check_settings(&machines).map_err(of_model)?;
-    validate_memory(scenario, model.memory(&machines))
-        .map_err(|error| InvalidSetting { error, names: Vec::new() })?;
+    validate_memory(scenario, model.memory(&machines))?;
     let network = scenario.network.config();
     model.validate_network(&network).map_err(|refusal| {
         let names = network.topology.iter().flat_map(|topology| topology.zone_names()).collect();
-        InvalidSetting { names, ..of_model(refusal) }
+        InvalidSetting { error: of_model(refusal), names }
     })?;
     let world = scenario.world_config(model.runnable().erased_groups(&machines), 0);
     world.validate().map_err(|error| {
@@ -111,10 +105,9 @@ fn validate_model(scenario: &Scenario, model: &dyn AnyModel) -> Result<(), Inval
     validate_message_kinds(scenario, facts.message_kinds)?;
     validate_changes(scenario, || world.names(), facts.message_kinds)?;
     validate_levels(scenario, model)?;
-    let unknown = |UndefinedName { error, names }| InvalidSetting { error, names };
     // Validate names against the vocabulary of the node type, which is what the engine uses.
     let mut known = facts.words.into_iter().flatten();
-    known.try_for_each(|known| validate_names::validate(scenario, &known)).map_err(unknown)
+    known.try_for_each(|known| validate_names::validate(scenario, &known))
 }
 
 fn validate_runtime(scenario: &Scenario, nodes: &dyn Fn() -> Vec<String>) -> Result<(), InvalidSetting> {
@@ -146,7 +139,7 @@ fn validate_machine_faults(scenario: &Scenario) -> Result<(), InvalidSetting> {
             None => Err(models::interface::external::needs_servers(fault)),
         };
         let path = format!("faults[{index}].fault");
-        checked.map_err(|message| InvalidSetting { error: ConfigError { path, message }, names: Vec::new() })
+        checked.map_err(|message| ConfigError { path, message }.into())
     })
 }
 
@@ -216,7 +209,7 @@ fn validate_changes(
         if let Some(other) = indexes.insert(id, index) {
             let message = format!("faults[{other}] also has the id {id}; use another number");
             let error = ConfigError { path: format!("faults[{index}].id"), message };
-            return Err(InvalidSetting { error, names: Vec::new() });
+            return Err(InvalidSetting::from(error));
         }
     }
     // A large cluster has many names, so list them only if they are needed.
@@ -225,10 +218,9 @@ fn validate_changes(
     }
     let names = names();
     for (index, change) in scenario.interventions.iter().enumerate() {
-        change.validate(&names, sent, &ids).map_err(|(field, message, names)| {
-            let path = format!("interventions[{index}].{field}");
-            InvalidSetting { error: ConfigError { path, message }, names }
-        })?;
+        change
+            .validate(&names, sent, &ids)
+            .map_err(|invalid| invalid.within(&format!("interventions[{index}]")))?;
     }
     Ok(())
 }
@@ -244,7 +236,7 @@ fn validate_levels(scenario: &Scenario, model: &dyn AnyModel) -> Result<(), Inva
         };
         known.map_err(|message| {
             let error = ConfigError { path: format!("clients[{i}].consistency"), message };
-            InvalidSetting { error, names: Vec::new() }
+            InvalidSetting::from(error)
         })?;
     }
     Ok(())
@@ -276,21 +268,22 @@ fn validate_clients(scenario: &Scenario) -> Result<(), ConfigError> {
             _ => false,
         };
         if is_too_fast {
-            return fail(format!("clients[{i}].load"), "rate: at most 100000000/s per client");
+            return fail(format!("clients[{i}].load.rate"), "at most 100000000/s per client");
         }
         if loops_in_zero_time(scenario, group) {
-            let message = "think: no step takes any time (no latency, no service time), so simulated time would not advance; \
+            let message = "no step takes any time (no latency, no service time), so simulated time would not advance; \
                            use a think time or a latency above 0";
-            return fail(format!("clients[{i}].load"), message);
+            return fail(format!("clients[{i}].load.think"), message);
         }
         if rejects_in_zero_time(group) {
-            let message = "think: a rejected operation takes no time, so the client would start the next one at the same \
+            let message = "a rejected operation takes no time, so the client would start the next one at the same \
                            instant, forever; use a think time above 0";
-            return fail(format!("clients[{i}].load"), message);
+            return fail(format!("clients[{i}].load.think"), message);
         }
-        if let Err((field, reason)) = group.failures.validate_for_group(group) {
-            return fail(format!("clients[{i}].failures.{field}"), reason);
-        }
+        group
+            .failures
+            .validate_for_group(group)
+            .map_err(|error| error.within(&format!("clients[{i}].failures")))?;
         if let Some(stop) = group.stop
             && stop < group.start
         {
@@ -367,21 +360,21 @@ fn rejects_in_zero_time(group: &ClientConfig) -> bool {
 
 fn validate_triggers(scenario: &Scenario) -> Result<(), ConfigError> {
     for (i, line) in scenario.faults.iter().enumerate() {
-        let path = format!("faults[{i}].when");
+        let path = |field: &str| format!("faults[{i}].when.{field}");
         match &line.when {
             Trigger::Randomly { rate, .. } if too_often(rate.interval()) => {
-                return fail(path, "rate: at most 100000000/s");
+                return fail(path("rate"), "at most 100000000/s");
             }
             Trigger::Every { gap, .. } if gap.mean().is_some_and(too_often) => {
-                return fail(path, "gap: at least 10ns on average");
+                return fail(path("gap"), "at least 10ns on average");
             }
-            Trigger::Chance { step, .. } if too_often(*step) => return fail(path, "step: at least 10ns"),
+            Trigger::Chance { step, .. } if too_often(*step) => return fail(path("step"), "at least 10ns"),
             Trigger::At(at) if *at > scenario.run.duration => {
                 let message = format!(
-                    "At: {at} is after run.duration ({}); faults must begin before it",
+                    "{at} is after run.duration ({}); faults must begin before it",
                     scenario.run.duration
                 );
-                return fail(path, message);
+                return fail(path("At"), message);
             }
             _ => {}
         }
@@ -398,7 +391,7 @@ fn validate_first_faults(scenario: &Scenario) -> Result<(), ConfigError> {
     for (i, line) in scenario.faults.iter().enumerate() {
         let message = match line.when {
             Trigger::At(at) if at < from => {
-                format!("At: {at} is before {setting} ({from}), when faults may begin")
+                format!("{at} is before {setting} ({from}), when faults may begin")
             }
             Trigger::InOrder { .. } => format!("InOrder cannot wait for {setting}; use On"),
             _ => continue,
@@ -415,31 +408,31 @@ fn validate_run(scenario: &Scenario) -> Result<(), ConfigError> {
     Ok(())
 }
 
-/// Validates a check's bounds and metric name. The error is a message and the valid names for a "did you mean"
-/// suggestion.
-fn validate_bounds(check: &CheckSpec) -> Result<(), (String, Vec<String>)> {
-    let plain = |message: &str| Err((message.to_string(), Vec::new()));
+/// Validates a check's bounds and metric name.
+fn validate_bounds(check: &CheckSpec) -> Result<(), InvalidSetting> {
+    let plain = |message: &str| Err(ConfigError::new("", message).into());
     match check {
         CheckSpec::Metric(_, min, max) if !(min.is_finite() && max.is_finite() && min <= max) => {
-            plain("Metric: use two finite numbers, the minimum first")
+            plain("use two finite numbers, the minimum first")
         }
         CheckSpec::Metric(name, ..) if !metric::is_known(name) => {
             let names: Vec<_> = metric::all().map(|metric| metric.name.to_string()).collect();
-            Err((format!("unknown metric \"{name}\"; run `squall list metrics` for all names"), names))
+            let message = format!("unknown metric \"{name}\"; run `squall list metrics` for all names");
+            Err(InvalidSetting { error: ConfigError::new("", message), names })
         }
         CheckSpec::Metric(name, ..)
             if metric::quantity(name).is_some_and(|own| own.scope == declaration::Scope::Study) =>
         {
             plain("only `compare`, `sweep` and `capacity` measure this metric; use the check `Objective`")
         }
-        CheckSpec::Count(_, min, max) if min > max => plain("Count: the minimum is greater than the maximum"),
+        CheckSpec::Count(_, min, max) if min > max => plain("the minimum is greater than the maximum"),
         CheckSpec::Share { from, until, min, max } if from >= until || min > max => {
-            plain("Share: `from` must be before `until`, and `min` must not exceed `max`")
+            plain("`from` must be before `until`, and `min` must not exceed `max`")
         }
         _ if check.promise().is_some_and(|(_, within)| within == SimDuration::ZERO) => {
             plain("progress takes time; use a deadline above 0")
         }
-        CheckSpec::Own(custom) => custom.validate().map_err(|reason| (reason, Vec::new())),
+        CheckSpec::Own(custom) => custom.validate().or_else(|reason| plain(&reason)),
         _ => Ok(()),
     }
 }
@@ -458,10 +451,7 @@ fn missing_promise(scenario: &Scenario, check: &CheckSpec) -> Option<String> {
 }
 
 fn validate_checks(scenario: &Scenario) -> Result<(), InvalidSetting> {
-    let plain = |path: String, message: &str| {
-        let error = ConfigError { path, message: message.to_string() };
-        Err(InvalidSetting { error, names: Vec::new() })
-    };
+    let plain = |path: String, message: &str| Err(ConfigError { path, message: message.to_string() }.into());
     let has_clients = scenario.clients.iter().any(|group| group.count > 0);
     let mut names: Vec<String> = Vec::new();
     for (path, check) in scenario.checks_with_paths() {
@@ -469,10 +459,7 @@ fn validate_checks(scenario: &Scenario) -> Result<(), InvalidSetting> {
             let field = if has_entry_points(scenario.model.name()) { "load" } else { "clients" };
             return plain(path, &format!("this check requires clients; add `{field}`"));
         }
-        validate_bounds(check).map_err(|(message, names)| InvalidSetting {
-            error: ConfigError { path: path.clone(), message },
-            names,
-        })?;
+        validate_bounds(check).map_err(|invalid| invalid.within(&path))?;
         if let Some(reason) = missing_promise(scenario, check) {
             return plain(path, &reason);
         }
@@ -500,12 +487,14 @@ fn validate_checks(scenario: &Scenario) -> Result<(), InvalidSetting> {
         let is_of_program =
             check == models::interface::external::CHECK && scenario.model.external().is_some();
         if !names.contains(check) && !is_of_program {
-            let message =
-                format!("check: this scenario has no check \"{check}\"; use one of {}", names.join(", "));
-            return Err(InvalidSetting { error: ConfigError { path: "expect".into(), message }, names });
+            let message = format!("this scenario has no check \"{check}\"; use one of {}", names.join(", "));
+            return Err(InvalidSetting {
+                error: ConfigError { path: "expect.check".into(), message },
+                names,
+            });
         }
         if share.0 > share.1 {
-            return plain("expect".into(), "share: the minimum is greater than the maximum");
+            return plain("expect.share".into(), "the minimum is greater than the maximum");
         }
     }
     Ok(())

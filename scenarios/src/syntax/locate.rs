@@ -5,25 +5,11 @@ use crate::syntax::error::{ParseError, nearest};
 use crate::syntax::path::{self, Segment, Step};
 use crate::syntax::tree::{Kind, Node, Source, SourceSpan};
 
-/// Builds an error that points to the field at `path` in the source. If `message` starts with `field: `, that field is
-/// appended to the path. If `message` quotes a name, the error points to that name instead.
+/// Builds an error that points to the field at `path` in the source. If `message` quotes a name that the field
+/// contains, the error points to that name.
 pub(crate) fn problem(document: &Document, path: &str, message: &str, names: &[String]) -> ParseError {
     let Document { ref root, ref sources, .. } = *document;
-    let mut path = path.to_string();
-    let mut message = message;
-    // Engine messages start with one or more `field: ` prefixes.
-    while let Some((field, rest)) = message.split_once(": ") {
-        if field.is_empty() || !field.chars().all(|c| c.is_ascii_alphanumeric() || "_[]".contains(c)) {
-            break;
-        }
-        let longer = if path.is_empty() { field.to_string() } else { format!("{path}.{field}") };
-        let known = find(root, &longer).1 || field.starts_with(|c: char| c.is_ascii_lowercase());
-        if !known {
-            break;
-        }
-        (path, message) = (longer, rest);
-    }
-    let (node, _) = find(root, &path);
+    let node = find(root, path);
     let quoted = message.split('"').nth(1);
     let culprit = quoted.and_then(|name| find_text(node, name).or_else(|| find_within(node, name, sources)));
     let mut problem = ParseError::new(message).at(culprit.unwrap_or(highlight_span(node)));
@@ -43,17 +29,17 @@ fn highlight_span(node: &Node) -> SourceSpan {
     if node.span.end - node.span.start <= 60 { node.span } else { node.head() }
 }
 
-/// Returns the node at `path`, or its deepest existing ancestor, and whether the full path was found.
-fn find<'a>(root: &'a Node, path: &str) -> (&'a Node, bool) {
-    let Ok(segments) = path::parse(path) else { return (root, path.is_empty()) };
+/// Returns the node at `path`, or its deepest existing ancestor.
+fn find<'a>(root: &'a Node, path: &str) -> &'a Node {
+    let Ok(segments) = path::parse(path) else { return root };
     let mut node = root;
     for segment in &segments {
         match step(node, segment) {
             Some(next) => node = next,
-            None => return (node, false),
+            None => break,
         }
     }
-    (node, true)
+    node
 }
 
 /// Follows one path segment: a field, a variant name or an index. Looks through `Some(…)` and other single-value

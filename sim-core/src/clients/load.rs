@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::clients::script::Scripted;
 use crate::env::random::distribution::Distribution;
 use crate::env::random::{Rng, fast};
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 use crate::types::time::SimDuration;
 use crate::types::units::Rate;
@@ -77,17 +78,19 @@ impl Load {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self) -> Result<(), String> {
+    pub fn validate(&self) -> Result<(), ConfigError> {
         match self {
-            Load::Closed { think } => think.validate().map_err(|reason| format!("think: {reason}")),
+            Load::Closed { think } => think.validate().map_err(|error| error.within("think")),
             Load::Open { .. } => Ok(()),
             Load::Curve { points, repeats, .. } => super::rate_curve::validate(points, *repeats),
             Load::Replay(instants) if instants.windows(2).any(|pair| pair[0] > pair[1]) => {
-                Err("Replay: times must not decrease".into())
+                Err(ConfigError::new("Replay", "times must not decrease"))
             }
             // Scripts are validated elsewhere, against the size of the client group.
             Load::Replay(_) | Load::Script(_) => Ok(()),
-            Load::ReplayCsv(_) => Err("ReplayCsv: allowed only in a scenario file; use `Replay` here".into()),
+            Load::ReplayCsv(_) => {
+                Err(ConfigError::new("ReplayCsv", "allowed only in a scenario file; use `Replay` here"))
+            }
         }
     }
 

@@ -112,18 +112,17 @@ impl ClientConfig {
     pub fn validate_retry(&self) -> Result<(), ConfigError> {
         match (self.retry.is_absent(), self.policies.is_empty()) {
             (true, true) => {
-                let reason = "missing: clients need a timeout; add `retry: (timeout: \"1s\", attempts: 3)`, or `policies: [Timeout(\"1s\"), …]`";
+                let reason = "clients need a timeout; add `retry: (timeout: \"1s\", attempts: 3)`, or `policies: [Timeout(\"1s\"), …]`";
                 Err(ConfigError::new("retry", reason))
             }
             (false, false) => {
                 let reason = "`policies` replaces `retry`; set only one of them";
                 Err(ConfigError::new("policies", reason))
             }
-            (false, true) => self.retry.validate().map_err(|reason| ConfigError::new("retry", reason)),
+            (false, true) => self.retry.validate().map_err(|error| error.within("retry")),
             (true, false) => {
                 let one_at_a_time = matches!(self.load, Load::Closed { .. });
                 validate_for_clients(&self.policies, one_at_a_time)
-                    .map_err(|(index, reason)| ConfigError::new(format!("policies[{index}]"), reason))
             }
         }
     }

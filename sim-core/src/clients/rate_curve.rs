@@ -1,25 +1,30 @@
 //! Time-varying arrival rates: the integral of a piecewise linear rate, and its inverse. The inverse maps a number of
 //! arrivals to the time they take (inversion of a Poisson process, after Lewis and Shedler).
 
+use crate::types::config_error::ConfigError;
 use crate::types::time::SimDuration;
 
 /// Checks the points of a curve.
-pub(super) fn validate(points: &[(SimDuration, f64)], repeats: bool) -> Result<(), String> {
-    let Some((first, _)) = points.first() else { return Err("points: at least one".into()) };
+pub(super) fn validate(points: &[(SimDuration, f64)], repeats: bool) -> Result<(), ConfigError> {
+    let Some((first, _)) = points.first() else { return Err(ConfigError::new("points", "at least one")) };
     if *first != SimDuration::ZERO {
-        return Err(format!("points: the first point must be at time 0, found {first}"));
+        return Err(ConfigError::new("points", format!("the first point must be at time 0, found {first}")));
     }
     if points.windows(2).any(|pair| pair[0].0 > pair[1].0) {
-        return Err("points: times must not decrease".into());
+        return Err(ConfigError::new("points", "times must not decrease"));
     }
     if let Some((_, rate)) = points.iter().find(|(_, rate)| !(rate.is_finite() && *rate >= 0.0)) {
-        return Err(format!("points: a rate is a finite number a second, 0 or more, found {rate}"));
+        return Err(ConfigError::new(
+            "points",
+            format!("a rate is a finite number a second, 0 or more, found {rate}"),
+        ));
     }
     let length = points[points.len() - 1].0;
     if repeats && (length == SimDuration::ZERO || area(points) == 0.0) {
-        return Err(
-            "repeats: a repeating curve needs a duration above 0 and at least one rate above 0".into()
-        );
+        return Err(ConfigError::new(
+            "repeats",
+            "a repeating curve needs a duration above 0 and at least one rate above 0",
+        ));
     }
     Ok(())
 }

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::policy::Guard;
 use crate::policy::backoff::Backoff;
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 use crate::types::time::SimDuration;
 
@@ -48,21 +49,16 @@ impl RetryConfig {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self) -> Result<(), String> {
+    pub fn validate(&self) -> Result<(), ConfigError> {
         if self.attempts == 0 {
-            return Err("attempts: an operation is attempted at least once".into());
+            return Err(ConfigError::new("attempts", "an operation is attempted at least once"));
         }
         if self.timeout == SimDuration::ZERO {
-            return Err("timeout: must be above 0".into());
+            return Err(ConfigError::new("timeout", "must be above 0"));
         }
         for (i, guard) in self.guards.iter().enumerate() {
-            guard.validate().map_err(|reason| format!("guards[{i}]: {reason}"))?;
+            guard.validate().map_err(|error| error.within(&format!("guards[{i}]")))?;
         }
-        if let Backoff::Exponential { base, cap, .. } = self.backoff
-            && (base == SimDuration::ZERO || cap < base)
-        {
-            return Err(format!("backoff: base ({base}) must be above 0 and at most cap ({cap})"));
-        }
-        Ok(())
+        self.backoff.validate().map_err(|error| error.within("backoff"))
     }
 }

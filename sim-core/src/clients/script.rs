@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::clients::workload::OperationKind;
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 use crate::types::time::SimDuration;
 use crate::types::value::{Call, Key, Operation, Value};
@@ -69,18 +70,18 @@ impl Scripted {
 }
 
 /// Validates a script for a group of `clients` clients.
-pub(crate) fn validate(steps: &[Scripted], clients: u32) -> Result<(), String> {
+pub(crate) fn validate(steps: &[Scripted], clients: u32) -> Result<(), ConfigError> {
     if let Some(step) = steps.iter().find(|step| step.client >= clients) {
-        return Err(format!(
-            "Script: client {} does not exist; the group has {clients}, starting at 0",
-            step.client
+        return Err(ConfigError::new(
+            "Script",
+            format!("client {} does not exist; the group has {clients}, starting at 0", step.client),
         ));
     }
     if steps.iter().any(|step| step.operation == Some(OperationKind::Lock)) {
-        return Err("Script: replace `Lock` with `Acquire` or `Release`".into());
+        return Err(ConfigError::new("Script", "replace `Lock` with `Acquire` or `Release`"));
     }
     if steps.windows(2).any(|pair| pair[0].at > pair[1].at) {
-        return Err("Script: the operations must be in the order of their times".into());
+        return Err(ConfigError::new("Script", "the operations must be in the order of their times"));
     }
     Ok(())
 }

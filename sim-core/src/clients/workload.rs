@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::env::random::Rng;
 use crate::env::random::zipf::Zipf;
 use crate::records::debug_format::humanize;
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 use crate::types::value::{Call, Key, MicroOp, Operation, Value};
 
@@ -181,37 +182,42 @@ impl WorkloadConfig {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self) -> Result<(), String> {
+    pub fn validate(&self) -> Result<(), ConfigError> {
         let total: f64 = self.operations.iter().map(|(_, weight)| weight).sum();
         if let Some((ask, weight)) = self.operations.iter().find(|(_, w)| !(w.is_finite() && *w >= 0.0)) {
             let ask = humanize(ask);
-            return Err(format!(
-                "operations: the weight of `{ask}` must be finite and 0 or more, found {weight}"
+            return Err(ConfigError::new(
+                "operations",
+                format!("the weight of `{ask}` must be finite and 0 or more, found {weight}"),
             ));
         }
         if !(total.is_finite() && total > 0.0) {
-            return Err("operations: at least one needs a weight above 0".into());
+            return Err(ConfigError::new("operations", "at least one needs a weight above 0"));
         }
         let steps = self.operations.iter().find_map(|(ask, _)| match ask {
             OperationKind::TxnAppend { steps } | OperationKind::TxnWrite { steps } => Some(*steps),
             _ => None,
         });
         if steps == Some(0) {
-            return Err("operations: a transaction has at least 1 step".into());
+            return Err(ConfigError::new("operations", "a transaction has at least 1 step"));
         }
         if steps.is_some() && self.keys == 0 {
-            return Err("keys: transactions need at least 1 key".into());
+            return Err(ConfigError::new("keys", "transactions need at least 1 key"));
         }
         if self.values == Values::Below(0) {
-            return Err("values: Below(n) needs n of at least 1".into());
+            return Err(ConfigError::new("values", "Below(n) needs n of at least 1"));
         }
         match self.key_distribution {
-            KeyDistribution::Zipf(exponent) if !(exponent.is_finite() && exponent >= 0.0) => Err(format!(
-                "key_distribution: Zipf's exponent is a finite number, 0 or more, found {exponent}"
-            )),
-            KeyDistribution::Zipf(_) if self.keys > 10_000_000 => {
-                Err("key_distribution: Zipf over more than ten million keys would not fit in memory".into())
+            KeyDistribution::Zipf(exponent) if !(exponent.is_finite() && exponent >= 0.0) => {
+                Err(ConfigError::new(
+                    "key_distribution",
+                    format!("Zipf's exponent is a finite number, 0 or more, found {exponent}"),
+                ))
             }
+            KeyDistribution::Zipf(_) if self.keys > 10_000_000 => Err(ConfigError::new(
+                "key_distribution",
+                "Zipf over more than ten million keys would not fit in memory",
+            )),
             _ => Ok(()),
         }
     }

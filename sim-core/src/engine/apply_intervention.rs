@@ -175,9 +175,9 @@ impl Core {
         let (mut overrides, mut reseeds, mut ends, mut timeouts) =
             (Vec::new(), Vec::new(), Vec::new(), Vec::new());
         for (index, change) in changes.iter().enumerate() {
-            change.validate(names, self.node_traits.message_kinds, &ids).map_err(|(field, message, _)| {
-                ConfigError { path: format!("interventions[{index}].{field}"), message }
-            })?;
+            change
+                .validate(names, self.node_traits.message_kinds, &ids)
+                .map_err(|invalid| invalid.error.within(&format!("interventions[{index}]")))?;
             if let Change::Reseed { entity, from, seed } = change {
                 let line = ids.len() + index;
                 reseeds.push(Reseed { entity: entity.clone(), from: Time::ZERO + *from, seed: *seed, line });

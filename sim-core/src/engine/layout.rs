@@ -126,63 +126,62 @@ impl Layout<'_> {
             };
             clients.extend((0..group.count).map(|k| fixed.unwrap_or((k % u32::from(count)) as u16)));
         }
-        Placement::new(topology, nodes, clients)
-            .map_err(|message| ConfigError { path: "network.topology".into(), message })
+        Placement::new(topology, nodes, clients).map_err(|error| error.within("network.topology"))
     }
 
     /// Validates the whole configuration.
     /// Returns the placement and the names, which validation computes anyway.
     pub(super) fn validate(&self, faults: &[PlannedFault]) -> Result<(Placement, Names), ConfigError> {
-        let fail = |path: String| move |message: String| ConfigError { path, message };
+        let within = |parent: String| move |error: ConfigError| error.within(&parent);
         if self.node_count() == 0 {
-            return Err(fail("groups".into())("a cluster has at least one node".into()));
+            return Err(ConfigError::new("groups", "a cluster has at least one node"));
         }
         for (i, group) in self.groups.iter().enumerate() {
             let at = |field: &str| format!("groups[{i}].{field}");
-            group.processor.validate().map_err(fail(at("processor")))?;
-            group.disk.sync.validate().map_err(fail(at("disk.sync")))?;
+            group.processor.validate().map_err(within(at("processor")))?;
+            group.disk.sync.validate().map_err(within(at("disk.sync")))?;
             let drift = group.clock.drift_ppm;
             if !(drift.is_finite() && (0.0..=1e6).contains(&drift)) {
                 let message = format!("a number from 0 to 1000000 parts per million, found {drift}");
-                return Err(fail(at("clock.drift_ppm"))(message));
+                return Err(ConfigError::new(at("clock.drift_ppm"), message));
             }
         }
-        self.network.link.validate().map_err(fail("network.link".into()))?;
+        self.network.link.validate().map_err(within("network.link".into()))?;
         if let Some(topology) = &self.network.topology {
-            topology.validate().map_err(fail("network.topology".into()))?;
+            topology.validate().map_err(within("network.topology".into()))?;
         }
         let placement = self.placement()?;
         for (i, clients) in self.clients.iter().enumerate() {
             let at = |field: &str| format!("clients[{i}].{field}");
-            clients.workload.validate().map_err(fail(at("workload")))?;
-            clients.load.validate().map_err(fail(at("load")))?;
+            clients.workload.validate().map_err(within(at("workload")))?;
+            clients.load.validate().map_err(within(at("load")))?;
             if let Load::Script(steps) = &clients.load {
-                script::validate(steps, clients.count).map_err(fail(at("load")))?;
+                script::validate(steps, clients.count).map_err(within(at("load")))?;
             }
-            clients.validate_retry().map_err(|error| fail(at(&error.path))(error.message))?;
-            clients.consistency.validate().map_err(fail(at("consistency")))?;
+            clients.validate_retry().map_err(within(format!("clients[{i}]")))?;
+            clients.consistency.validate().map_err(within(at("consistency")))?;
             if let Routing::Node(node) | Routing::LocalFrom(node) | Routing::StickyFrom(node) =
                 clients.routing
                 && node >= self.node_count()
             {
                 let last = self.node_count() - 1;
                 let message = format!("node {node} does not exist; the cluster has nodes 0 to {last}");
-                return Err(fail(at("routing"))(message));
+                return Err(ConfigError::new(at("routing"), message));
             }
         }
         let names = self.names();
         if let Some(name) = self.duplicate_name(&names) {
             let message = format!("two nodes are called {name}; use a name that does not end in a digit");
-            return Err(fail("groups".into())(message));
+            return Err(ConfigError::new("groups", message));
         }
         for (i, line) in faults.iter().enumerate() {
-            line.validate(&names)
-                .map_err(|error| fail(format!("faults[{i}].{}", error.field))(error.message))?;
+            line.validate(&names).map_err(within(format!("faults[{i}]")))?;
         }
         let Schedule { heal_at, stop_at, end_at } = self.schedule;
         if heal_at > end_at || stop_at > end_at {
-            return Err(fail("schedule".into())(
-                "the run must not end before faults heal or before clients stop".into(),
+            return Err(ConfigError::new(
+                "schedule",
+                "the run must not end before faults heal or before clients stop",
             ));
         }
         Ok((placement, names))

@@ -10,6 +10,7 @@ use crate::env::in_progress::InProgress;
 use crate::env::random::Rng;
 use crate::env::random::distribution::Distribution;
 use crate::env::usage::{self, Activity, ActivityCounters};
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 use crate::types::time::{SimDuration, Time};
 
@@ -78,12 +79,12 @@ impl ProcessorConfig {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self) -> Result<(), String> {
+    pub fn validate(&self) -> Result<(), ConfigError> {
         if self.workers == 0 {
-            return Err("workers: a processor has at least 1".into());
+            return Err(ConfigError::new("workers", "a processor has at least 1"));
         }
         if self.inbox == Some(0) {
-            return Err("inbox: must be at least 1; omit it for no limit".into());
+            return Err(ConfigError::new("inbox", "must be at least 1; omit it for no limit"));
         }
         for (name, cost) in [
             ("message", &self.message),
@@ -91,7 +92,7 @@ impl ProcessorConfig {
             ("request", &self.request),
             ("sync_completion", &self.sync_completion),
         ] {
-            cost.validate().map_err(|reason| format!("{name}: {reason}"))?;
+            cost.validate().map_err(|error| error.within(name))?;
         }
         Ok(())
     }

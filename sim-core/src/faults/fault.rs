@@ -6,6 +6,7 @@ use crate::env::disk::Crash;
 use crate::env::network::link::GilbertElliott;
 use crate::env::random::distribution::Distribution;
 use crate::faults::target::{Names, unknown_name_error};
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 use crate::types::time::SimDuration;
 use crate::types::units::{Bandwidth, Bytes, Ratio};
@@ -309,38 +310,43 @@ impl Fault {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self, names: &Names) -> Result<(), String> {
+    pub fn validate(&self, names: &Names) -> Result<(), ConfigError> {
         match self {
             Fault::Slow { factor, .. } | Fault::SlowDisk { factor }
                 if !(factor.is_finite() && *factor >= 1.0) =>
             {
-                Err(format!("factor: a finite number, 1 or more, found {factor}"))
+                Err(ConfigError::new("factor", format!("a finite number, 1 or more, found {factor}")))
             }
             Fault::ClockDrift { ppm } if !(ppm.is_finite() && *ppm >= -1e6 && *ppm <= 1e9) => {
-                Err(format!("ppm: a number from -1000000 (frozen) to 1000000000, found {ppm}"))
+                Err(ConfigError::new(
+                    "ppm",
+                    format!("a number from -1000000 (frozen) to 1000000000, found {ppm}"),
+                ))
             }
             Fault::Delay(distribution) => distribution.validate(),
-            Fault::Mtu(Bytes(0)) => Err("at least 1 byte".into()),
-            Fault::BitFlips(0) => Err("at least 1 bit".into()),
-            Fault::Misdirect(0) => Err("at least 1 sector".into()),
-            Fault::Truncate(Bytes(0)) => Err("at least 1 byte".into()),
+            Fault::Mtu(Bytes(0)) => Err(ConfigError::new("", "at least 1 byte")),
+            Fault::BitFlips(0) => Err(ConfigError::new("", "at least 1 bit")),
+            Fault::Misdirect(0) => Err(ConfigError::new("", "at least 1 sector")),
+            Fault::Truncate(Bytes(0)) => Err(ConfigError::new("", "at least 1 byte")),
             Fault::Hold { from: Some(name), .. } | Fault::Reset { from: Some(name) }
                 if names.peer(name).is_none_or(|peer| peer.is_client()) =>
             {
-                Err(format!("from: {}", unknown_name_error("node", name, &names.nodes)))
+                Err(ConfigError::new("from", unknown_name_error("node", name, &names.nodes)))
             }
-            Fault::Reorder { by, .. } if *by == SimDuration::ZERO => Err("by: a length above 0".into()),
+            Fault::Reorder { by, .. } if *by == SimDuration::ZERO => {
+                Err(ConfigError::new("by", "a length above 0"))
+            }
             Fault::Partition { shape: PartitionShape::Groups(groups), .. } => {
                 if groups.len() < 2 {
-                    return Err("Groups: a partition needs at least two".into());
+                    return Err(ConfigError::new("Groups", "a partition needs at least two"));
                 }
                 let mut named: Vec<&String> = Vec::new();
                 for name in groups.iter().flatten() {
                     if names.peer(name).is_none() {
-                        return Err(unknown_name_error("node", name, &names.nodes));
+                        return Err(ConfigError::new("", unknown_name_error("node", name, &names.nodes)));
                     }
                     if named.contains(&name) {
-                        return Err(format!("Groups: {name} is in two groups"));
+                        return Err(ConfigError::new("Groups", format!("{name} is in two groups")));
                     }
                     named.push(name);
                 }

@@ -6,6 +6,7 @@
 
 use std::fmt;
 
+use crate::types::config_error::{ConfigError, InvalidSetting};
 use crate::types::vocabulary::ANY_KIND;
 use serde::{Deserialize, Serialize};
 
@@ -187,58 +188,65 @@ impl Change {
     ///
     /// # Errors
     /// Returns the first invalid field, the reason, and the valid names for that field.
-    pub fn validate(
-        &self,
-        names: &Names,
-        kinds: &[&str],
-        faults: &[u32],
-    ) -> Result<(), (&'static str, String, Vec<String>)> {
+    pub fn validate(&self, names: &Names, kinds: &[&str], faults: &[u32]) -> Result<(), InvalidSetting> {
+        let invalid =
+            |field, message: String, names| InvalidSetting { error: ConfigError::new(field, message), names };
         let peer = |field, name: &str| match names.peer(name) {
             Some(peer) => Ok(peer),
-            None => {
-                Err((field, unknown_name_error("node or client", name, &names.nodes), names.nodes.clone()))
-            }
+            None => Err(invalid(
+                field,
+                unknown_name_error("node or client", name, &names.nodes),
+                names.nodes.clone(),
+            )),
         };
         if let Some((from, to, kind, number)) = self.message() {
             let (sender, receiver) = (peer("from", from)?, peer("to", to)?);
             let known: Vec<String> = match (sender.is_client(), receiver.is_client()) {
                 (true, true) => {
-                    return Err(("to", "clients send messages to nodes only".into(), names.nodes.clone()));
+                    return Err(invalid(
+                        "to",
+                        "clients send messages to nodes only".into(),
+                        names.nodes.clone(),
+                    ));
                 }
                 (true, false) => vec!["request".into()],
                 (false, true) => vec!["reply".into()],
                 (false, false) => kinds.iter().map(|kind| (*kind).to_string()).collect(),
             };
             if sender == receiver {
-                return Err(("to", "no link leads from a node to itself".into(), names.nodes.clone()));
+                return Err(invalid("to", "no link leads from a node to itself".into(), names.nodes.clone()));
             }
             if !known.iter().any(|known_kind| known_kind == kind || known_kind == ANY_KIND) {
-                return Err(("kind", format!("{from} sends {to} no \"{kind}\" messages"), known));
+                return Err(invalid("kind", format!("{from} sends {to} no \"{kind}\" messages"), known));
             }
             if number == 0 {
-                return Err(("number", "messages are numbered from 1".into(), Vec::new()));
+                return Err(invalid("number", "messages are numbered from 1".into(), Vec::new()));
             }
             let by_connection = sender.is_client() || receiver.is_client();
             if by_connection && matches!(self, Change::Duplicate { .. }) {
                 let reason =
                     "a connection delivers requests and replies once; choose a message between nodes";
-                return Err(("kind", reason.into(), Vec::new()));
+                return Err(invalid("kind", reason.into(), Vec::new()));
             }
         }
         let fault_line = |field, id: &u32| {
             let known: Vec<String> = faults.iter().map(u32::to_string).collect();
             let there_are = if known.is_empty() { "none".into() } else { known.join(", ") };
-            Err((field, format!("there is no fault line {id}; there are {there_are}"), known))
+            Err(invalid(field, format!("there is no fault line {id}; there are {there_are}"), known))
         };
         let entity = match self {
             Change::End { fault, .. } if !faults.contains(fault) => return fault_line("fault", fault),
             Change::Timeout { node, .. } if names.node(node).is_none() => {
-                return Err(("node", unknown_name_error("node", node, &names.nodes), names.nodes.clone()));
+                return Err(invalid(
+                    "node",
+                    unknown_name_error("node", node, &names.nodes),
+                    names.nodes.clone(),
+                ));
             }
             Change::Reseed { entity, .. } => entity,
             _ => return Ok(()),
         };
-        let wrong = |message: String, known: Vec<String>| Err(("entity", message, known));
+        let wrong = |message: String, known: Vec<String>| Err(invalid("entity", message, known));
         match entity {
             Entity::Node(name) if names.node(name).is_none() => {
                 wrong(unknown_name_error("node", name, &names.nodes), names.nodes.clone())

@@ -5,6 +5,7 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 
 use crate::env::random::Rng;
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 use crate::types::peer::Peer;
 
@@ -109,30 +110,34 @@ impl Target {
     ///
     /// # Errors
     /// The message gives the invalid name or count, and the valid choices.
-    pub fn validate(&self, names: &Names) -> Result<(), String> {
+    pub fn validate(&self, names: &Names) -> Result<(), ConfigError> {
         let count = names.nodes.len();
         match self {
-            Target::Nodes(_) | Target::Zone(_) | Target::Group(_) | Target::OneOf(_) if count == 0 => Err(
-                "a cluster of more than 100,000 nodes has no names; use fewer nodes, or a target such as One or All".into(),
-            ),
-            Target::Some(n) if *n == 0 || *n as usize > count => {
-                Err(format!("Some({n}): the cluster has {count} nodes; use 1 to {count}"))
+            Target::Nodes(_) | Target::Zone(_) | Target::Group(_) | Target::OneOf(_) if count == 0 => {
+                Err(ConfigError::new(
+                    "",
+                    "a cluster of more than 100,000 nodes has no names; use fewer nodes, or a target such as One or All",
+                ))
             }
-            Target::Nodes(list) if list.is_empty() => Err("Nodes: no node is named".into()),
+            Target::Some(n) if *n == 0 || *n as usize > count => Err(ConfigError::new(
+                "",
+                format!("Some({n}): the cluster has {count} nodes; use 1 to {count}"),
+            )),
+            Target::Nodes(list) if list.is_empty() => Err(ConfigError::new("Nodes", "no node is named")),
             Target::Nodes(list) => match list.iter().find(|name| names.node(name).is_none()) {
-                Some(name) => Err(unknown_name_error("node", name, &names.nodes)),
+                Some(name) => Err(ConfigError::new("", unknown_name_error("node", name, &names.nodes))),
                 None => Ok(()),
             },
             Target::Zone(zone) if !names.places.iter().any(|location| in_zone(location, zone)) => {
-                Err(unknown_name_error("zone", zone, &names.places))
+                Err(ConfigError::new("", unknown_name_error("zone", zone, &names.places)))
             }
-            Target::OneOf(groups) if groups.is_empty() => Err("OneOf: no group is named".into()),
+            Target::OneOf(groups) if groups.is_empty() => Err(ConfigError::new("OneOf", "no group is named")),
             Target::OneOf(groups) => match groups.iter().find(|group| !names.groups.contains(group)) {
-                Some(group) => Err(unknown_name_error("group", group, &names.groups)),
+                Some(group) => Err(ConfigError::new("", unknown_name_error("group", group, &names.groups))),
                 None => Ok(()),
             },
             Target::Group(group) if !names.groups.contains(group) => {
-                Err(unknown_name_error("group", group, &names.groups))
+                Err(ConfigError::new("", unknown_name_error("group", group, &names.groups)))
             }
             _ => Ok(()),
         }

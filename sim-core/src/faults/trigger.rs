@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::env::random::distribution::Distribution;
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 use crate::types::time::SimDuration;
 use crate::types::units::{Rate, Ratio};
@@ -133,7 +134,7 @@ impl Trigger {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self) -> Result<(), String> {
+    pub fn validate(&self) -> Result<(), ConfigError> {
         let bounds = match self {
             Trigger::Every { from, until, .. }
             | Trigger::Randomly { from, until, .. }
@@ -141,22 +142,30 @@ impl Trigger {
             _ => None,
         };
         if let Some((from, until)) = bounds.filter(|(from, until)| from >= until) {
-            return Err(format!(
-                "until: must be later than `from`; no fault can be injected between {from} and {until}"
+            return Err(ConfigError::new(
+                "until",
+                format!("must be later than `from`; no fault can be injected between {from} and {until}"),
             ));
         }
         match self {
             Trigger::Every { gap, .. } => {
-                gap.validate().map_err(|reason| format!("gap: {reason}"))?;
+                gap.validate().map_err(|error| error.within("gap"))?;
                 if gap.mean() == Some(SimDuration::ZERO) {
-                    return Err("gap: must be above 0, or the injections would never end".into());
+                    return Err(ConfigError::new(
+                        "gap",
+                        "must be above 0, or the injections would never end",
+                    ));
                 }
                 Ok(())
             }
-            Trigger::Chance { step, .. } if *step == SimDuration::ZERO => Err("step: must be above 0".into()),
-            Trigger::InOrder { events, .. } if events.is_empty() => Err("events: at least one".into()),
+            Trigger::Chance { step, .. } if *step == SimDuration::ZERO => {
+                Err(ConfigError::new("step", "must be above 0"))
+            }
+            Trigger::InOrder { events, .. } if events.is_empty() => {
+                Err(ConfigError::new("events", "at least one"))
+            }
             Trigger::On { times: 0, .. } | Trigger::InOrder { times: 0, .. } => {
-                Err("times: must be at least 1".into())
+                Err(ConfigError::new("times", "must be at least 1"))
             }
             _ => Ok(()),
         }

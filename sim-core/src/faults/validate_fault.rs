@@ -2,20 +2,13 @@
 
 use crate::faults::target::Names;
 use crate::faults::{Fault, PlannedFault, Target, TriggerCondition};
+use crate::types::config_error::ConfigError;
 use crate::types::peer::Peer;
-
-/// An invalid setting of a fault.
-pub(crate) struct InvalidFault {
-    /// Name of the invalid field, without the path to the fault.
-    pub(crate) field: &'static str,
-    pub(crate) message: String,
-}
 
 impl PlannedFault {
     /// Checks every setting against the names of a cluster.
-    pub(crate) fn validate(&self, names: &Names) -> Result<(), InvalidFault> {
-        let invalid = |field, message| InvalidFault { field, message };
-        self.when.validate().map_err(|reason| invalid("when", reason))?;
+    pub(crate) fn validate(&self, names: &Names) -> Result<(), ConfigError> {
+        self.when.validate().map_err(|error| error.within("when"))?;
         let asks = self.when.events().iter().find_map(|event| match event {
             TriggerCondition::Invokes(name) => Some(name),
             _ => None,
@@ -27,36 +20,32 @@ impl PlannedFault {
                 Some(last) => format!("client \"{name}\" does not exist; use c0 to c{last}"),
                 None => format!("client \"{name}\" does not exist; this run has no clients"),
             };
-            return Err(invalid("when", reason));
+            return Err(ConfigError::new("when", reason));
         }
-        self.target.validate(names).map_err(|reason| invalid("target", reason))?;
-        self.fault.validate(names).map_err(|reason| invalid("fault", reason))?;
+        self.target.validate(names).map_err(|error| error.within("target"))?;
+        self.fault.validate(names).map_err(|error| error.within("fault"))?;
         if let Some(duration) = &self.duration {
-            duration.validate().map_err(|reason| invalid("duration", reason))?;
+            duration.validate().map_err(|error| error.within("duration"))?;
         }
         if matches!(self.fault, Fault::Stale(_)) && self.duration.is_none() {
-            return Err(invalid("duration", "Stale reverts sectors when it ends; set `duration`".into()));
+            return Err(ConfigError::new("duration", "Stale reverts sectors when it ends; set `duration`"));
         }
         if matches!(self.fault, Fault::HotKey(_)) && self.target != Target::Clients {
-            return Err(invalid(
+            return Err(ConfigError::new(
                 "target",
-                "HotKey changes the clients' workload; set `target: Clients`".into(),
+                "HotKey changes the clients' workload; set `target: Clients`",
             ));
         }
         if self.target == Target::Clients && !self.fault.can_target_clients() {
-            return Err(invalid(
+            return Err(ConfigError::new(
                 "target",
-                format!(
-                    "Clients: clients have no process, clock or disk for {} to affect",
-                    self.fault.name()
-                ),
+                format!("clients have no process, clock or disk for {} to affect", self.fault.name()),
             ));
         }
         if self.target == Target::Cause && !self.when.has_cause() {
-            return Err(invalid(
+            return Err(ConfigError::new(
                 "target",
-                "Cause is the node that triggered the fault; it needs a trigger On(...) or InOrder(...)"
-                    .into(),
+                "Cause is the node that triggered the fault; it needs a trigger On(...) or InOrder(...)",
             ));
         }
         Ok(())

@@ -3,17 +3,8 @@
 
 use crate::faults::{Fault, PlannedFault, Target, TriggerCondition};
 use crate::policy::failures::FailureKind;
-use crate::types::config_error::ConfigError;
+use crate::types::config_error::{ConfigError, InvalidSetting};
 use crate::types::vocabulary::Vocabulary;
-
-/// The error for a role, mark or message kind that the model does not define.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct UndefinedName {
-    /// The field's path and the error message.
-    pub error: ConfigError,
-    /// The valid names, for suggestions.
-    pub names: Vec<String>,
-}
 
 /// The marks that clients record with any protocol.
 const CLIENT_MARKS: [&str; 12] = [
@@ -37,11 +28,11 @@ impl Vocabulary {
     /// # Errors
     /// Returns the first name that the model does not define.
     #[doc(hidden)]
-    pub fn check_plan(&self, lines: &[PlannedFault]) -> Result<(), UndefinedName> {
+    pub fn check_plan(&self, lines: &[PlannedFault]) -> Result<(), InvalidSetting> {
         lines.iter().enumerate().try_for_each(|(i, line)| self.check_line(&format!("faults[{i}]"), line))
     }
 
-    fn check_line(&self, path: &str, line: &PlannedFault) -> Result<(), UndefinedName> {
+    fn check_line(&self, path: &str, line: &PlannedFault) -> Result<(), InvalidSetting> {
         line.when
             .events()
             .iter()
@@ -62,7 +53,7 @@ impl Vocabulary {
     }
 
     /// Validates the role, mark or message kind that an event names.
-    pub(crate) fn check_condition(&self, path: &str, event: &TriggerCondition) -> Result<(), UndefinedName> {
+    pub(crate) fn check_condition(&self, path: &str, event: &TriggerCondition) -> Result<(), InvalidSetting> {
         match event {
             TriggerCondition::Becomes(name) => self.check_role(path, name),
             TriggerCondition::Mark(name) => self.check_mark(path, name),
@@ -90,7 +81,7 @@ impl Vocabulary {
     /// # Errors
     /// Fails if no node can have this role.
     #[doc(hidden)]
-    pub fn check_role(&self, path: &str, name: &str) -> Result<(), UndefinedName> {
+    pub fn check_role(&self, path: &str, name: &str) -> Result<(), InvalidSetting> {
         require_known(path, name, "has the role", self.roles.iter())
     }
 
@@ -99,7 +90,7 @@ impl Vocabulary {
     /// # Errors
     /// Fails if neither nodes nor clients record this mark.
     #[doc(hidden)]
-    pub fn check_mark(&self, path: &str, name: &str) -> Result<(), UndefinedName> {
+    pub fn check_mark(&self, path: &str, name: &str) -> Result<(), InvalidSetting> {
         require_known(path, name, "makes the mark", self.marks.iter().chain(&CLIENT_MARKS))
     }
 }
@@ -109,7 +100,7 @@ fn require_known<'a>(
     name: &str,
     says: &str,
     mut words: impl Iterator<Item = &'a &'static str> + Clone,
-) -> Result<(), UndefinedName> {
+) -> Result<(), InvalidSetting> {
     if words.clone().any(|word| *word == name) {
         return Ok(());
     }
@@ -117,5 +108,5 @@ fn require_known<'a>(
     let names: Vec<String> = distinct.into_iter().map(String::from).collect();
     let list = if names.is_empty() { "none".to_string() } else { names.join(", ") };
     let message = format!("no node of this model {says} \"{name}\"; there are: {list}");
-    Err(UndefinedName { error: ConfigError { path: path.to_string(), message }, names })
+    Err(InvalidSetting { error: ConfigError { path: path.to_string(), message }, names })
 }

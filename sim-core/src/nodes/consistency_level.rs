@@ -8,6 +8,7 @@ use std::hint::cold_path;
 use serde::{Deserialize, Serialize};
 
 use crate::env::random::Rng;
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 use crate::types::value::Call;
 
@@ -60,15 +61,15 @@ impl ConsistencyLevels {
     ///
     /// # Errors
     /// Fails if a weight is negative or not finite, or if all weights of a list are 0.
-    pub fn validate(&self) -> Result<(), String> {
+    pub fn validate(&self) -> Result<(), ConfigError> {
         for (name, list) in [("reads", &self.reads), ("writes", &self.writes)] {
             if list.iter().any(|(_, weight)| !(weight.is_finite() && *weight >= 0.0)) {
-                return Err(format!("{name}: a weight is a finite number, 0 or more"));
+                return Err(ConfigError::new(name, "a weight is a finite number, 0 or more"));
             }
             let total: f64 = list.iter().map(|(_, weight)| weight).sum();
             let is_valid = total.is_finite() && total > 0.0;
             if !list.is_empty() && !is_valid {
-                return Err(format!("{name}: at least one level needs a weight above 0"));
+                return Err(ConfigError::new(name, "at least one level needs a weight above 0"));
             }
         }
         Ok(())

@@ -1,6 +1,7 @@
 //! The wait between two attempts.
 
 use crate::env::random::Rng;
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 use crate::types::time::SimDuration;
 use serde::{Deserialize, Deserializer, Serialize};
@@ -52,6 +53,19 @@ fn at_least_one<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<f64
 }
 
 impl Backoff {
+    /// Validates the settings.
+    ///
+    /// # Errors
+    /// Fails if an exponential backoff starts at 0 or above its cap.
+    pub fn validate(&self) -> Result<(), ConfigError> {
+        match *self {
+            Backoff::Exponential { base, cap, .. } if base == SimDuration::ZERO || cap < base => {
+                Err(ConfigError::new("", format!("base ({base}) must be above 0 and at most cap ({cap})")))
+            }
+            _ => Ok(()),
+        }
+    }
+
     /// Returns the backoff after attempt number `attempt` (from 1), given the previous backoff. Always consumes one
     /// random draw.
     #[must_use]

@@ -12,6 +12,7 @@ use std::collections::VecDeque;
 use serde::{Deserialize, Serialize};
 
 use super::resilience4j::{Resilience4j, SlidingWindowType};
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 use crate::types::time::{SimDuration, Time};
 use crate::types::units::Ratio;
@@ -234,25 +235,33 @@ impl BreakerConfig {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self) -> Result<(), String> {
+    pub fn validate(&self) -> Result<(), ConfigError> {
         if self.probes == 0 {
-            return Err("probes: must be at least 1, or the breaker could never close".into());
+            return Err(ConfigError::new("probes", "must be at least 1, or the breaker could never close"));
         }
         if self.open_for == SimDuration::ZERO {
-            return Err("open_for: must be above 0".into());
+            return Err(ConfigError::new("open_for", "must be above 0"));
         }
         match self.opens_when {
             TripCondition::Within { window, minimum_calls: min, .. }
                 if window < SimDuration(10) || min == 0 =>
             {
-                Err("opens_when: Within requires `window` above 0 and `minimum_calls` of 1 or more".into())
+                Err(ConfigError::new(
+                    "opens_when",
+                    "Within requires `window` above 0 and `minimum_calls` of 1 or more",
+                ))
             }
-            TripCondition::Consecutive(0) => Err("opens_when: Consecutive(n) needs n of at least 1".into()),
+            TripCondition::Consecutive(0) => {
+                Err(ConfigError::new("opens_when", "Consecutive(n) needs n of at least 1"))
+            }
             TripCondition::Rate { window, minimum_calls: min, .. }
             | TripCondition::Slow { window, minimum_calls: min, .. }
                 if window == 0 || min == 0 || min > window =>
             {
-                Err(format!("opens_when: minimum_calls ({min}) is at least 1 and at most window ({window})"))
+                Err(ConfigError::new(
+                    "opens_when",
+                    format!("minimum_calls ({min}) is at least 1 and at most window ({window})"),
+                ))
             }
             _ => Ok(()),
         }

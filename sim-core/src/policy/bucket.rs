@@ -3,6 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 use crate::types::time::{SimDuration, Time};
 use crate::types::units::Rate;
@@ -49,8 +50,8 @@ impl TokenBucketConfig {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self) -> Result<(), String> {
-        if self.burst == 0 { Err("burst: must be at least 1".into()) } else { Ok(()) }
+    pub fn validate(&self) -> Result<(), ConfigError> {
+        if self.burst == 0 { Err(ConfigError::new("burst", "must be at least 1")) } else { Ok(()) }
     }
 }
 

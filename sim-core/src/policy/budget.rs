@@ -10,6 +10,7 @@ use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
 
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 use crate::types::time::{SimDuration, Time};
 
@@ -107,7 +108,7 @@ impl BudgetConfig {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self) -> Result<(), String> {
+    pub fn validate(&self) -> Result<(), ConfigError> {
         let fields = match self {
             BudgetConfig::Tokens { deposit, size } => [("deposit", *deposit), ("size", *size)],
             BudgetConfig::Grpc { max_tokens, token_ratio } => {
@@ -116,14 +117,16 @@ impl BudgetConfig {
             BudgetConfig::AwsSdk { .. } => return Ok(()),
             BudgetConfig::FailureRate { max_share } => [("max_share", *max_share), ("max_share", *max_share)],
             BudgetConfig::Window { ttl, .. } if *ttl < SimDuration(10) => {
-                return Err("ttl: must be above 0".into());
+                return Err(ConfigError::new("ttl", "must be above 0"));
             }
             BudgetConfig::Window { share, min_retries_per_second, .. } => {
                 [("share", *share), ("min_retries_per_second", *min_retries_per_second)]
             }
         };
         match fields.into_iter().find(|(_, value)| !(value.is_finite() && *value >= 0.0)) {
-            Some((name, value)) => Err(format!("{name}: a finite number, 0 or more, found {value}")),
+            Some((name, value)) => {
+                Err(ConfigError::new(name, format!("a finite number, 0 or more, found {value}")))
+            }
             None => Ok(()),
         }
     }

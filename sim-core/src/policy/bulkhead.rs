@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
 
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 
 /// Bulkhead settings.
@@ -51,8 +52,12 @@ impl BulkheadConfig {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self) -> Result<(), String> {
-        if self.concurrency == 0 { Err("Bulkhead: concurrency: at least 1".into()) } else { Ok(()) }
+    pub fn validate(&self) -> Result<(), ConfigError> {
+        if self.concurrency == 0 {
+            Err(ConfigError::new("Bulkhead.concurrency", "at least 1"))
+        } else {
+            Ok(())
+        }
     }
 }
 

@@ -7,6 +7,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::concurrency_limits::{Bound, ConcurrencyLimits, Gradient2, Vegas};
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 use crate::types::time::SimDuration;
 
@@ -91,11 +92,14 @@ impl LimitConfig {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self) -> Result<(), String> {
+    pub fn validate(&self) -> Result<(), ConfigError> {
         if self.min == 0 || self.initial < self.min || self.max < self.initial {
-            return Err(format!(
-                "min ({}), initial ({}) and max ({}) must be in ascending order and at least 1",
-                self.min, self.initial, self.max
+            return Err(ConfigError::new(
+                "",
+                format!(
+                    "min ({}), initial ({}) and max ({}) must be in ascending order and at least 1",
+                    self.min, self.initial, self.max
+                ),
             ));
         }
         let (name, value, range) = match self.rule {
@@ -105,14 +109,17 @@ impl LimitConfig {
             }
             Rule::Gradient { smoothing, .. } => ("smoothing", smoothing, 0.001..=1.0),
             Rule::Vegas { alpha, beta } if alpha >= beta || !beta.is_finite() => {
-                return Err(format!("beta: {beta} must be a finite number above alpha ({alpha})"));
+                return Err(ConfigError::new(
+                    "beta",
+                    format!("{beta} must be a finite number above alpha ({alpha})"),
+                ));
             }
             Rule::Vegas { alpha, .. } => ("alpha", alpha, 0.01..=1000.0),
         };
         if range.contains(&value) {
             Ok(())
         } else {
-            Err(format!("{name}: {value} is out of range {}..{}", range.start(), range.end()))
+            Err(ConfigError::new(name, format!("{value} is out of range {}..{}", range.start(), range.end())))
         }
     }
 }

@@ -8,6 +8,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::env::random::Rng;
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 
 /// Adaptive limit from Netflix's concurrency-limits library, with its names and defaults. One difference: the library
@@ -98,12 +99,15 @@ impl ConcurrencyLimits {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self) -> Result<(), String> {
+    pub fn validate(&self) -> Result<(), ConfigError> {
         let (counts, smoothing) = match self {
             ConcurrencyLimits::Gradient2Limit { rttTolerance, .. }
                 if !(rttTolerance.is_finite() && *rttTolerance >= 1.0) =>
             {
-                return Err(format!("rttTolerance: a finite number, 1 or more, found {rttTolerance}"));
+                return Err(ConfigError::new(
+                    "rttTolerance",
+                    format!("a finite number, 1 or more, found {rttTolerance}"),
+                ));
             }
             ConcurrencyLimits::Gradient2Limit {
                 initialLimit,
@@ -138,12 +142,12 @@ impl ConcurrencyLimits {
             ),
         };
         if let Some((name, _)) = counts.into_iter().find(|(_, count)| *count == 0) {
-            return Err(format!("{name}: at least 1"));
+            return Err(ConfigError::new(name, "at least 1"));
         }
         if smoothing > 0.0 && smoothing <= 1.0 {
             Ok(())
         } else {
-            Err(format!("smoothing: above 0 and at most 1, found {smoothing}"))
+            Err(ConfigError::new("smoothing", format!("above 0 and at most 1, found {smoothing}")))
         }
     }
 }

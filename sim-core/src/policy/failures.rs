@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Layer, Outcome};
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 use crate::types::units::Ratio;
 
@@ -162,17 +163,23 @@ impl FailureRules {
         layers: &[Layer],
         breaks: bool,
         ejects: bool,
-    ) -> Result<(), (&'static str, &'static str)> {
+    ) -> Result<(), ConfigError> {
         let mut policies = Policies::of(layers);
         policies.breaks |= breaks;
         if self.eject_on.is_some() && !ejects {
-            return Err(("eject_on", "requires `outliers` or `outlier_detection` in the call's `balancer`"));
+            return Err(ConfigError::new(
+                "eject_on",
+                "requires `outliers` or `outlier_detection` in the call's `balancer`",
+            ));
         }
         if self.late_replies == Some(LateReplies::Accept) {
-            return Err(("late_replies", "calls between services always discard late replies; remove it"));
+            return Err(ConfigError::new(
+                "late_replies",
+                "calls between services always discard late replies; remove it",
+            ));
         }
         if !self.idempotent && policies.hedges {
-            return Err((
+            return Err(ConfigError::new(
                 "idempotent",
                 "a call that is not idempotent is never hedged; remove it or the `Hedge`",
             ));
@@ -180,18 +187,24 @@ impl FailureRules {
         self.validate(policies)
     }
 
-    pub(crate) fn validate(&self, policies: Policies) -> Result<(), (&'static str, &'static str)> {
+    pub(crate) fn validate(&self, policies: Policies) -> Result<(), ConfigError> {
         const NO_RETRIES: &str = "has no effect without retries; set `attempts` to 2 or more, or remove it";
         match self.concurrent_retries {
-            _ if self.retry_on.is_some() && !policies.retries => Err(("retry_on", NO_RETRIES)),
-            _ if !(self.idempotent || policies.retries || policies.hedges) => Err(("idempotent", NO_RETRIES)),
-            _ if self.break_on.is_some() && !policies.breaks => {
-                Err(("break_on", "has no effect without a circuit breaker; add a `Breaker`, or remove it"))
+            _ if self.retry_on.is_some() && !policies.retries => {
+                Err(ConfigError::new("retry_on", NO_RETRIES))
             }
-            Some(_) if !policies.retries => Err(("concurrent_retries", NO_RETRIES)),
-            Some(ConcurrentRetries { min: 0, share }) if share == Ratio::ZERO => {
-                Err(("concurrent_retries.min", "0 allows no retry; use at least 1, or add a `share`"))
+            _ if !(self.idempotent || policies.retries || policies.hedges) => {
+                Err(ConfigError::new("idempotent", NO_RETRIES))
             }
+            _ if self.break_on.is_some() && !policies.breaks => Err(ConfigError::new(
+                "break_on",
+                "has no effect without a circuit breaker; add a `Breaker`, or remove it",
+            )),
+            Some(_) if !policies.retries => Err(ConfigError::new("concurrent_retries", NO_RETRIES)),
+            Some(ConcurrentRetries { min: 0, share }) if share == Ratio::ZERO => Err(ConfigError::new(
+                "concurrent_retries.min",
+                "0 allows no retry; use at least 1, or add a `share`",
+            )),
             _ => Ok(()),
         }
     }

@@ -5,6 +5,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::window::Window;
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 use crate::types::time::SimDuration;
 use crate::types::units::Ratio;
@@ -69,15 +70,17 @@ impl HedgeConfig {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self) -> Result<(), String> {
+    pub fn validate(&self) -> Result<(), ConfigError> {
         match self.copies {
-            0 => Err("Hedge: copies: at least 1".into()),
-            copies if copies > COPIES_MAX => {
-                Err(format!("Hedge: copies: at most {COPIES_MAX} besides the first, found {copies}"))
-            }
-            copies if self.tied && copies > 1 => {
-                Err(format!("Hedge: copies: must be 1 when `tied` is true, found {copies}"))
-            }
+            0 => Err(ConfigError::new("Hedge.copies", "at least 1")),
+            copies if copies > COPIES_MAX => Err(ConfigError::new(
+                "Hedge.copies",
+                format!("at most {COPIES_MAX} besides the first, found {copies}"),
+            )),
+            copies if self.tied && copies > 1 => Err(ConfigError::new(
+                "Hedge.copies",
+                format!("must be 1 when `tied` is true, found {copies}"),
+            )),
             _ => Ok(()),
         }
     }

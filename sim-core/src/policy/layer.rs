@@ -16,6 +16,7 @@ use super::hedge::HedgeConfig;
 use super::resilience4j::Resilience4j;
 use super::retry::RetryConfig;
 use super::throttle::ThrottleConfig;
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 use crate::types::time::SimDuration;
 
@@ -87,24 +88,24 @@ impl Layer {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self) -> Result<(), String> {
+    pub fn validate(&self) -> Result<(), ConfigError> {
         match self {
-            Layer::Timeout(span) if *span == SimDuration::ZERO => Err("Timeout: must be above 0".into()),
+            Layer::Timeout(span) if *span == SimDuration::ZERO => {
+                Err(ConfigError::new("Timeout", "must be above 0"))
+            }
             Layer::Timeout(_) | Layer::Deadline { .. } | Layer::Coalesce | Layer::Fallback => Ok(()),
             Layer::Retry(config) => config.validate(),
             Layer::RetryBy(policy) => {
-                policy.validate(Decision::Retry).map_err(|reason| format!("RetryBy: {reason}"))
+                policy.validate(Decision::Retry).map_err(|error| error.within("RetryBy"))
             }
             Layer::Hedge(config) => config.validate(),
             Layer::Breaker(config) => config.validate(),
-            Layer::Resilience4j(config) => {
-                config.validate().map_err(|reason| format!("Resilience4j: {reason}"))
-            }
+            Layer::Resilience4j(config) => config.validate().map_err(|error| error.within("Resilience4j")),
             Layer::Throttle(config) => config.validate(),
             Layer::Bulkhead(config) => config.validate(),
             Layer::Concurrency(config) => config.validate(),
             Layer::ConcurrencyLimits(config) => {
-                config.validate().map_err(|reason| format!("ConcurrencyLimits: {reason}"))
+                config.validate().map_err(|error| error.within("ConcurrencyLimits"))
             }
             Layer::TokenBucket(config) => config.validate(),
             Layer::LeakyBucket(_) => Ok(()),
@@ -119,33 +120,39 @@ const LAYERS_MAX: usize = 100;
 /// operation to end before starting the next.
 ///
 /// # Errors
-/// Returns the index of the first invalid layer and the reason.
-pub fn validate_for_clients(layers: &[Layer], one_at_a_time: bool) -> Result<(), (usize, String)> {
+/// Returns the first invalid layer, as an item of `policies`.
+pub fn validate_for_clients(layers: &[Layer], one_at_a_time: bool) -> Result<(), ConfigError> {
+    let path = |index: usize| format!("policies[{index}]");
     if layers.len() > LAYERS_MAX {
-        return Err((LAYERS_MAX, format!("at most {LAYERS_MAX} layers, found {}", layers.len())));
+        return Err(ConfigError::new(
+            path(LAYERS_MAX),
+            format!("at most {LAYERS_MAX} layers, found {}", layers.len()),
+        ));
     }
     for (i, layer) in layers.iter().enumerate() {
-        layer.validate().map_err(|reason| (i, reason))?;
+        layer.validate().map_err(|error| error.within(&path(i)))?;
         let before = &layers[..i];
-        let reason = match layer {
-            Layer::Fallback => {
-                "Fallback: not allowed for clients, because a fallback value would be judged as the system's reply; use it on calls between services"
-            }
+        let (field, reason) = match layer {
+            Layer::Fallback => (
+                "Fallback",
+                "not allowed for clients, because a fallback value would be judged as the system's reply; use it on calls between services",
+            ),
             Layer::Hedge(hedge) if hedge.tied => {
-                "Hedge: tied: supported only for calls between services; remove `tied`"
+                ("Hedge.tied", "supported only for calls between services; remove `tied`")
             }
             Layer::Hedge(_) if before.iter().any(|layer| matches!(layer, Layer::Hedge(_))) => {
-                "Hedge: one is enough; use `copies` for more"
+                ("Hedge", "one is enough; use `copies` for more")
             }
-            Layer::Coalesce if one_at_a_time => {
-                "Coalesce: clients in a closed loop have one operation in flight at a time, so there is nothing to share; use an open loop"
-            }
+            Layer::Coalesce if one_at_a_time => (
+                "Coalesce",
+                "clients in a closed loop have one operation in flight at a time, so there is nothing to share; use an open loop",
+            ),
             Layer::Deadline { .. } if !before.iter().any(|layer| matches!(layer, Layer::Timeout(_))) => {
-                "Deadline: requires a Timeout earlier in the list, but there is none before it"
+                ("Deadline", "requires a Timeout earlier in the list, but there is none before it")
             }
             _ => continue,
         };
-        return Err((i, reason.to_string()));
+        return Err(ConfigError::new(field, reason).within(&path(i)));
     }
     Ok(())
 }
@@ -156,18 +163,23 @@ mod tests {
 
     #[test]
     fn what_means_nothing_to_a_client_is_refused_with_the_reason() {
-        for (text, one_at_a_time, at, reason) in [
-            ("[Timeout(\"1s\"), Fallback]", false, 1, "judged as the system's"),
-            ("[Hedge((after: Fixed(\"1ms\"), tied: true))]", false, 0, "tied"),
-            ("[Hedge((after: Fixed(\"1ms\"))), Hedge((after: Fixed(\"1ms\")))]", false, 1, "copies"),
-            ("[Coalesce]", true, 0, "open loop"),
-            ("[Deadline(margin: \"1ms\"), Timeout(\"1s\")]", false, 0, "none before it"),
-            ("[Timeout(\"0s\")]", false, 0, "above 0"),
-            ("[Bulkhead((places: 0))]", false, 0, "at least 1"),
+        for (text, one_at_a_time, path, reason) in [
+            ("[Timeout(\"1s\"), Fallback]", false, "policies[1].Fallback", "judged as the system's"),
+            ("[Hedge((after: Fixed(\"1ms\"), tied: true))]", false, "policies[0].Hedge.tied", "tied"),
+            (
+                "[Hedge((after: Fixed(\"1ms\"))), Hedge((after: Fixed(\"1ms\")))]",
+                false,
+                "policies[1].Hedge",
+                "copies",
+            ),
+            ("[Coalesce]", true, "policies[0].Coalesce", "open loop"),
+            ("[Deadline(margin: \"1ms\"), Timeout(\"1s\")]", false, "policies[0].Deadline", "none before it"),
+            ("[Timeout(\"0s\")]", false, "policies[0].Timeout", "above 0"),
+            ("[Bulkhead((places: 0))]", false, "policies[0].Bulkhead.concurrency", "at least 1"),
         ] {
             let layers: Vec<Layer> = ron::from_str(text).expect("layers");
-            let (index, message) = validate_for_clients(&layers, one_at_a_time).expect_err(text);
-            assert!(index == at && message.contains(reason), "{text}: {index} {message}");
+            let error = validate_for_clients(&layers, one_at_a_time).expect_err(text);
+            assert!(error.path == path && error.message.contains(reason), "{text}: {error}");
         }
         let layers: Vec<Layer> = ron::from_str(
             "[Coalesce, Timeout(\"1s\"), Deadline(margin: \"0s\"), Retry((attempts: 3)), Hedge((after: Fixed(\"1ms\")))]",

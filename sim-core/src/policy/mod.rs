@@ -34,6 +34,7 @@ pub use stack::actions::{Call, CancelReason, PolicyAction, PolicyActions, TiedRe
 pub use stack::frames::Token;
 
 use crate::env::random::Rng;
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 use crate::types::time::{SimDuration, Time};
 use breaker::{Breaker, BreakerConfig};
@@ -76,22 +77,22 @@ impl Guard {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self) -> Result<(), String> {
+    pub fn validate(&self) -> Result<(), ConfigError> {
         match self {
-            Guard::RetryBudget(BudgetConfig::AwsSdk { .. }) => {
-                Err("RetryBudget: AwsSdk: write it in `policies`: [Retry((attempts: 3, budget: AwsSdk()))]"
-                    .into())
-            }
+            Guard::RetryBudget(BudgetConfig::AwsSdk { .. }) => Err(ConfigError::new(
+                "RetryBudget.AwsSdk",
+                "write it in `policies`: [Retry((attempts: 3, budget: AwsSdk()))]",
+            )),
             Guard::RetryBudget(config) => config.validate(),
             Guard::Breaker(config) => config.validate(),
             Guard::Throttle(config) => config.validate(),
             Guard::RateLimit(config) => config.validate(),
             Guard::Hedge(config) if config.tied => {
-                Err("Hedge: tied: supported only for calls between services".into())
+                Err(ConfigError::new("Hedge.tied", "supported only for calls between services"))
             }
             Guard::Hedge(config) => config.validate(),
-            Guard::Deadline(SimDuration::ZERO) => Err("Deadline: must be above 0".into()),
-            Guard::Bulkhead(0) => Err("Bulkhead: must be at least 1".into()),
+            Guard::Deadline(SimDuration::ZERO) => Err(ConfigError::new("Deadline", "must be above 0")),
+            Guard::Bulkhead(0) => Err(ConfigError::new("Bulkhead", "must be at least 1")),
             Guard::Deadline(_) | Guard::Bulkhead(_) => Ok(()),
         }
     }

@@ -3,6 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 use crate::types::time::SimDuration;
 use crate::types::units::Ratio;
@@ -68,13 +69,13 @@ impl Resilience4j {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self) -> Result<(), String> {
+    pub fn validate(&self) -> Result<(), ConfigError> {
         for (name, share) in [
             ("failureRateThreshold", self.failureRateThreshold),
             ("slowCallRateThreshold", self.slowCallRateThreshold),
         ] {
             if share.get() <= 0.0 {
-                return Err(format!("{name}: a share above 0"));
+                return Err(ConfigError::new(name, "a share above 0"));
             }
         }
         for (name, count) in [
@@ -83,11 +84,11 @@ impl Resilience4j {
             ("minimumNumberOfCalls", self.minimumNumberOfCalls),
         ] {
             if count == 0 {
-                return Err(format!("{name}: at least 1"));
+                return Err(ConfigError::new(name, "at least 1"));
             }
         }
         if self.waitDurationInOpenState < SimDuration::ms(1) {
-            return Err("waitDurationInOpenState: at least 1ms".into());
+            return Err(ConfigError::new("waitDurationInOpenState", "at least 1ms"));
         }
         Ok(())
     }

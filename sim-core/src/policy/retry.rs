@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::policy::backoff::Backoff;
 use crate::policy::budget::BudgetConfig;
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 use crate::types::time::SimDuration;
 
@@ -38,27 +39,28 @@ impl RetryConfig {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self) -> Result<(), String> {
+    pub fn validate(&self) -> Result<(), ConfigError> {
         if self.attempts == 0 {
-            return Err("Retry: attempts: a call is attempted at least once".into());
+            return Err(ConfigError::new("Retry.attempts", "a call is attempted at least once"));
         }
         if self.attempts > ATTEMPTS_MAX {
-            return Err(format!("Retry: attempts: at most {ATTEMPTS_MAX}, found {}", self.attempts));
+            return Err(ConfigError::new(
+                "Retry.attempts",
+                format!("at most {ATTEMPTS_MAX}, found {}", self.attempts),
+            ));
         }
         let no_backoff = matches!(self.backoff, Backoff::None | Backoff::Fixed(SimDuration::ZERO));
         if no_backoff && self.attempts > NO_BACKOFF_MAX {
-            return Err(format!(
-                "Retry: attempts: at most {NO_BACKOFF_MAX} without a backoff, found {}: they may all fail at one instant, and \
+            return Err(ConfigError::new(
+                "Retry.attempts",
+                format!(
+                    "at most {NO_BACKOFF_MAX} without a backoff, found {}: they may all fail at one instant, and \
                  time would not go on",
-                self.attempts
+                    self.attempts
+                ),
             ));
         }
-        if let Backoff::Exponential { base, cap, .. } = self.backoff
-            && (base == SimDuration::ZERO || cap < base)
-        {
-            return Err(format!("Retry: backoff: base ({base}) must be above 0 and at most cap ({cap})"));
-        }
-        self.budget
-            .map_or(Ok(()), |budget| budget.validate().map_err(|reason| format!("Retry: budget: {reason}")))
+        self.backoff.validate().map_err(|error| error.within("Retry.backoff"))?;
+        self.budget.map_or(Ok(()), |budget| budget.validate().map_err(|error| error.within("Retry.budget")))
     }
 }

@@ -6,6 +6,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 use crate::types::time::{SimDuration, Time};
 
@@ -39,12 +40,12 @@ impl ThrottleConfig {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self) -> Result<(), String> {
+    pub fn validate(&self) -> Result<(), ConfigError> {
         if !(self.k.is_finite() && self.k >= 1.0) {
-            return Err(format!("k: a finite number, 1 or more, found {}", self.k));
+            return Err(ConfigError::new("k", format!("a finite number, 1 or more, found {}", self.k)));
         }
         if self.window.0 < SLOTS as u64 {
-            return Err("window: must be above 0".into());
+            return Err(ConfigError::new("window", "must be above 0"));
         }
         Ok(())
     }

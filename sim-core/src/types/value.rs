@@ -366,7 +366,16 @@ impl fmt::Display for Operation {
         if let Some(key) = self.key {
             write!(f, " x{key}")?;
         }
-        match &self.call {
+        Arguments(&self.call).fmt(f)
+    }
+}
+
+/// Formats the arguments of a call, each after a space.
+pub struct Arguments<'a>(pub &'a Call);
+
+impl fmt::Display for Arguments<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.0 {
             Call::Read | Call::Delete | Call::Dequeue | Call::Pop | Call::Acquire | Call::Release => Ok(()),
             Call::Write(v) | Call::Append(v) | Call::Insert(v) | Call::Remove(v) | Call::Contains(v) => {
                 write!(f, " {v}")

@@ -4,6 +4,7 @@ use scenarios::format::error::ScenarioError;
 use scenarios::format::schema::Prices;
 use scenarios::syntax::{Document, Kind, raise, read_by, tree_of};
 use serde::{Deserialize, Deserializer, Serialize};
+use sim_core::ConfigError;
 use sim_core::{Describe, Rate, SimDuration};
 
 use super::sites::Sites;
@@ -211,10 +212,8 @@ fn zones<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::E
 }
 
 /// The path of an invalid field, and the reason.
-type Invalid = (String, String);
-
-fn fail(path: &str, reason: String) -> Result<(), Invalid> {
-    Err((path.to_string(), reason))
+fn fail(path: &str, reason: String) -> Result<(), ConfigError> {
+    Err(ConfigError::new(path, reason))
 }
 
 impl Requirements {
@@ -232,10 +231,10 @@ impl Requirements {
     fn validate_in(&self, document: &Document) -> Result<(), ScenarioError> {
         let valid = self.validate_amounts().and_then(|()| self.validate_sites());
         let regions: Vec<String> = self.regions.iter().chain(&self.witness).cloned().collect();
-        Ok(valid.map_err(|(path, reason)| document.error_at(&path, &reason, &regions))?)
+        Ok(valid.map_err(|error| document.error_at(&error.path, &error.message, &regions))?)
     }
 
-    fn validate_amounts(&self) -> Result<(), Invalid> {
+    fn validate_amounts(&self) -> Result<(), ConfigError> {
         for (field, count) in
             [("nodes", self.nodes.into()), ("keys", self.keys), ("cores", self.cores.into())]
         {
@@ -254,10 +253,10 @@ impl Requirements {
                 return fail(field, format!("{min} to {max}, found {span}"));
             }
         }
-        self.prices.check().or_else(|(field, reason)| fail(&format!("prices.{field}"), reason))
+        self.prices.check().map_err(|error| error.within("prices"))
     }
 
-    fn validate_sites(&self) -> Result<(), Invalid> {
+    fn validate_sites(&self) -> Result<(), ConfigError> {
         for (field, names) in [("regions", &self.regions), ("zones", &self.zones)] {
             if names.len() > COUNT_MAX as usize {
                 return fail(field, format!("at most {COUNT_MAX} {field}"));
@@ -290,7 +289,7 @@ impl Requirements {
             }
         }
         match Sites::of(self).topology().map(|topology| topology.validate()) {
-            Some(Err(reason)) => fail("rtt", reason),
+            Some(Err(error)) => fail("rtt", error.message),
             _ => Ok(()),
         }
     }

@@ -61,25 +61,31 @@ pub fn check<'h>(
     respect: OrderConstraint,
     initial: &Value,
 ) -> Verdict {
-    ambiguity::judge(history.into(), initial, &|seen| judge(&seen, isolation, respect))
-}
-
-/// Checks serializability for callers that have a better search for ambiguous reads. Such a read makes it unknown.
-pub(crate) fn check_unique(named: NamedHistory<'_>, respect: OrderConstraint, initial: &Value) -> Verdict {
-    match ReadsFrom::new(named, initial) {
-        Ok(seen) => judge(&seen, Isolation::Serializable, respect),
-        Err(verdict) => verdict,
-    }
-}
-
-fn judge(seen: &ReadsFrom<'_>, isolation: Isolation, respect: OrderConstraint) -> Verdict {
-    if is_in_order(seen) {
-        return Verdict::Pass;
-    }
     let name = match isolation {
         Isolation::Serializable => "serializability",
         Isolation::Snapshot => "snapshot isolation",
     };
+    ambiguity::judge(history.into(), initial, &|seen| judge(&seen, isolation, respect, name))
+}
+
+/// Checks serializability for callers that have a better search for ambiguous reads. Such a read makes it unknown.
+/// A witness calls the property `name`.
+pub(crate) fn check_unique(
+    named: NamedHistory<'_>,
+    respect: OrderConstraint,
+    initial: &Value,
+    name: &str,
+) -> Verdict {
+    match ReadsFrom::new(named, initial) {
+        Ok(seen) => judge(&seen, Isolation::Serializable, respect, name),
+        Err(verdict) => verdict,
+    }
+}
+
+fn judge(seen: &ReadsFrom<'_>, isolation: Isolation, respect: OrderConstraint, name: &str) -> Verdict {
+    if is_in_order(seen) {
+        return Verdict::Pass;
+    }
     let keeps_sessions = respect == OrderConstraint::Sessions;
     // A serial order is also an order of snapshots, and is easier to find.
     let mut schedule = schedule::search(seen, false, keeps_sessions);

@@ -107,14 +107,5 @@ pub(crate) fn decide_model(
 /// write.
 #[must_use]
 pub fn check<'h>(history: impl Into<NamedHistory<'h>>, initial: &Value) -> Verdict {
-    match version_search::check_unique(history.into(), OrderConstraint::Sessions, initial) {
-        Verdict::Fail(mut witness) => {
-            if witness.anomaly == "serializability violation" {
-                witness.anomaly = "sequential consistency violation".to_string();
-                witness.headline = witness.headline.replace("serializability", "sequential consistency");
-            }
-            Verdict::Fail(witness)
-        }
-        other => other,
-    }
+    version_search::check_unique(history.into(), OrderConstraint::Sessions, initial, "sequential consistency")
 }

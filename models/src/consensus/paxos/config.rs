@@ -88,9 +88,7 @@ impl Paxos {
     pub fn check(&self) -> Result<(), ConfigError> {
         let fail = |field: &str, reason: String| Err(ConfigError::new(field, reason));
         for (field, length) in [("election_timeout", &self.election_timeout), ("backoff", &self.backoff)] {
-            if let Err(reason) = length.validate() {
-                return fail(field, reason);
-            }
+            length.validate().map_err(|error| error.within(field))?;
         }
         if self.backoff.mean() == Some(SimDuration::ZERO) {
             return fail("backoff", "must be above 0, or competing proposers livelock".into());

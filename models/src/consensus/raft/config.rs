@@ -237,9 +237,7 @@ impl Raft {
     /// Returns the invalid field and the reason.
     pub fn check(&self, nodes: u32) -> Result<(), ConfigError> {
         let fail = |field: &str, reason: String| Err(ConfigError::new(field, reason));
-        if let Err(reason) = self.election_timeout.validate() {
-            return fail("election_timeout", reason);
-        }
+        self.election_timeout.validate().map_err(|error| error.within("election_timeout"))?;
         if self.election_timeout.mean() == Some(SimDuration::ZERO) {
             return fail("election_timeout", "must be above 0, or elections never end".into());
         }
@@ -264,10 +262,7 @@ impl Raft {
         self.check_leaders(nodes, voters)?;
         self.check_logs(nodes)?;
         for (i, command) in self.admin.iter().enumerate() {
-            command
-                .action
-                .check(nodes)
-                .map_err(|reason| ConfigError::new(format!("admin[{i}].do"), reason))?;
+            command.action.check(nodes).map_err(|error| error.within(&format!("admin[{i}].do")))?;
             if let Action::Transfer(Some(node)) = command.action
                 && !self.is_eligible(node as usize)
             {
@@ -351,7 +346,10 @@ impl Raft {
         let Reads::Lease { drift_ppm } = self.reads else { return Ok(()) };
         let fail = |reason: &str| Err(ConfigError::new("reads", reason));
         if !(drift_ppm.is_finite() && (0.0..1e6).contains(&drift_ppm)) {
-            return fail("drift_ppm: a number from 0 to below 1000000 parts per million");
+            return Err(ConfigError::new(
+                "reads.drift_ppm",
+                "a number from 0 to below 1000000 parts per million",
+            ));
         }
         if !self.leader_stickiness {
             return fail(

@@ -147,7 +147,7 @@ impl Crdt {
                 );
             }
             (Dissemination::AntiEntropy(compare), _) => {
-                compare.check().map_err(|reason| ConfigError::new("dissemination", reason))?
+                compare.check().map_err(|error| error.within("dissemination"))?
             }
         }
         Ok(())

@@ -78,9 +78,11 @@ impl Compare {
     ///
     /// # Errors
     /// Returns the reason why the depth is invalid.
-    pub fn check(self) -> Result<(), String> {
+    pub fn check(self) -> Result<(), ConfigError> {
         match self {
-            Compare::Merkle { depth } if depth == 0 || depth > 20 => Err("from 1 to 20".to_string()),
+            Compare::Merkle { depth } if depth == 0 || depth > 20 => {
+                Err(ConfigError::new("", "from 1 to 20"))
+            }
             _ => Ok(()),
         }
     }
@@ -375,7 +377,7 @@ impl Model for AntiEntropy {
                 "hashes do not show which node is newer; set exchange: PushPull or compare: Full",
             );
         }
-        self.compare.check().map_err(|reason| ConfigError::new("compare.depth", reason))
+        self.compare.check().map_err(|error| error.within("compare.depth"))
     }
 
     fn offers(&self, call: &Call) -> bool {

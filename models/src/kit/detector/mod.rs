@@ -59,9 +59,7 @@ impl Detector {
         let fail = |path: &str, reason: String| Err(ConfigError::new(path, reason));
         match self {
             Detector::Timeout(SimDuration::ZERO) => fail("Timeout", "more than 0".into()),
-            Detector::Phi(phi) => {
-                phi.validate().map_err(|(field, reason)| ConfigError::new(format!("Phi.{field}"), reason))
-            }
+            Detector::Phi(phi) => phi.validate().map_err(|error| error.within("Phi")),
             Detector::Akka(Akka { threshold: phi, .. })
             | Detector::Cassandra(Cassandra { phi_convict_threshold: phi, .. })
                 if !(*phi > 0.0 && *phi <= 300.0) =>

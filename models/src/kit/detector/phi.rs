@@ -7,6 +7,7 @@
 use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
+use sim_core::ConfigError;
 use sim_core::{Describe, SimDuration};
 
 use super::presets::{Akka, Cassandra};
@@ -57,15 +58,18 @@ impl Phi {
     ///
     /// # Errors
     /// Returns the name of the first invalid field and the reason.
-    pub fn validate(&self) -> Result<(), (&'static str, String)> {
+    pub fn validate(&self) -> Result<(), ConfigError> {
         if !(self.threshold > 0.0 && self.threshold <= 300.0) {
-            return Err(("threshold", format!("above 0 and at most 300, found {}", self.threshold)));
+            return Err(ConfigError::new(
+                "threshold",
+                format!("above 0 and at most 300, found {}", self.threshold),
+            ));
         }
         if self.window == 0 {
-            return Err(("window", "at least 1 gap".into()));
+            return Err(ConfigError::new("window", "at least 1 gap"));
         }
         if self.first_heartbeat_estimate == SimDuration::ZERO {
-            return Err(("first_heartbeat_estimate", "more than 0".into()));
+            return Err(ConfigError::new("first_heartbeat_estimate", "more than 0"));
         }
         Ok(())
     }

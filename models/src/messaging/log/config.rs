@@ -200,15 +200,13 @@ impl PartitionedLog {
     pub fn check(&self, nodes: u32) -> Checked {
         for (i, group) in self.groups.iter().enumerate() {
             let others = self.groups[..i].iter().map(|other| other.name.clone());
-            if let Err((field, reason)) = group.check(others, self) {
-                return fail(&format!("groups[{i}].{field}"), reason);
-            }
+            group.check(others, self).map_err(|error| error.within(&format!("groups[{i}]")))?;
         }
-        if let Some(Err((field, reason))) = self.projection.as_ref().map(Projection::check) {
-            return fail(&format!("projection.{field}"), reason);
+        if let Some(projection) = &self.projection {
+            projection.check().map_err(|error| error.within("projection"))?;
         }
-        if let Some(Err((field, reason))) = self.cleanup.as_ref().map(Cleanup::check) {
-            return fail(&format!("cleanup.{field}"), reason);
+        if let Some(cleanup) = &self.cleanup {
+            cleanup.check().map_err(|error| error.within("cleanup"))?;
         }
         let consumers = self.consumers();
         if consumers > 0 && nodes < consumers.saturating_add(3) {
@@ -239,7 +237,7 @@ impl PartitionedLog {
                 "the maximum for all topics",
             ),
             ("replication_factor", replicas, self.brokers(nodes), "the number of brokers among the nodes"),
-            ("min_insync_replicas", self.min_insync_replicas, replicas, "the value of replication_factor"),
+            ("min_insync_replicas", self.min_insync_replicas, replicas, "the replication factor"),
             ("max_in_flight", self.max_in_flight, 1_000, "the maximum"),
             ("batch_size", self.batch_size, 1_000_000, "the maximum"),
         ];
@@ -324,39 +322,48 @@ impl ConsumerGroup {
         &self,
         mut others: impl Iterator<Item = String>,
         log: &PartitionedLog,
-    ) -> Result<(), (&'static str, String)> {
+    ) -> Result<(), ConfigError> {
         let is_plain = |c: char| c.is_ascii_lowercase() || c == '-';
         if self.name.is_empty() || !self.name.chars().all(is_plain) {
-            return Err((
+            return Err(ConfigError::new(
                 "name",
                 format!("must consist of lowercase letters and hyphens, found {:?}", self.name),
             ));
         }
         if RESERVED_NAMES.contains(&self.name.as_str()) || others.any(|other| other == self.name) {
-            return Err(("name", format!("{:?} is already used by another group of nodes", self.name)));
+            return Err(ConfigError::new(
+                "name",
+                format!("{:?} is already used by another group of nodes", self.name),
+            ));
         }
         for (field, found) in [("members", self.members), ("max_poll_records", self.max_poll_records)] {
             if !(1..=100_000).contains(&found) {
-                return Err((field, format!("1 to 100000, found {found}")));
+                return Err(ConfigError::new(field, format!("1 to 100000, found {found}")));
             }
         }
         if self.topic >= log.topics {
-            return Err(("topic", format!("0 to {}, found {}", log.topics.saturating_sub(1), self.topic)));
+            return Err(ConfigError::new(
+                "topic",
+                format!("0 to {}, found {}", log.topics.saturating_sub(1), self.topic),
+            ));
         }
         match self.output {
             Some(output) if output == 0 || output == self.topic || output >= log.topics => {
                 let reason = "must be below `topics` and differ from 0 and `topic`, found";
-                return Err(("output", format!("{reason} {output}")));
+                return Err(ConfigError::new("output", format!("{reason} {output}")));
             }
             None if self.commit == Commit::Transaction => {
-                return Err(("output", "commit: Transaction needs a topic for the records".into()));
+                return Err(ConfigError::new(
+                    "output",
+                    "`commit: Transaction` needs a topic for the records",
+                ));
             }
             Some(_) if log.acks != Acks::All => {
-                return Err(("output", "consumers that write need acks: All".into()));
+                return Err(ConfigError::new("output", "consumers that write need acks: All"));
             }
             _ => {}
         }
-        self.work.validate().map_err(|reason| ("work", reason))?;
+        self.work.validate().map_err(|error| error.within("work"))?;
         let session = self.heartbeat_interval.saturating_add(self.heartbeat_interval);
         let durations = [
             ("heartbeat_interval", self.heartbeat_interval, MIN_DURATION, ""),
@@ -367,7 +374,7 @@ impl ConsumerGroup {
         ];
         for (field, found, min, what) in durations {
             if found < min {
-                return Err((field, format!("{what}{min} at least, found {found}")));
+                return Err(ConfigError::new(field, format!("{what}{min} at least, found {found}")));
             }
         }
         Ok(())

@@ -205,12 +205,8 @@ impl TaskQueue {
                 return fail(field, format!("1 to {max}, {what}, found {found}"));
             }
         }
-        if let Err(reason) = self.work.validate() {
-            return fail("work", reason);
-        }
-        if let Err(reason) = self.redelivery().check_backoff() {
-            return fail("backoff", reason);
-        }
+        self.work.validate().map_err(|error| error.within("work"))?;
+        self.redelivery().backoff.validate().map_err(|error| error.within("backoff"))?;
         let net_ticktime =
             if let Queue::Classic { net_ticktime, .. } = self.queue { net_ticktime } else { minute() };
         let timeout = self.visibility_timeout.unwrap_or(minute());

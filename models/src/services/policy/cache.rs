@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use sim_core::ConfigError;
 use sim_core::{Describe, Ratio, Rng, SimDuration, Time};
 
 pub use super::eviction::Evict;
@@ -100,16 +101,19 @@ impl CacheConfig {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self) -> Result<(), String> {
+    pub fn validate(&self) -> Result<(), ConfigError> {
         if self.capacity == 0 {
-            return Err("capacity: at least 1".into());
+            return Err(ConfigError::new("capacity", "at least 1"));
         }
         if self.refresh_after.is_some() && self.xfetch_beta.is_some() {
-            return Err("refresh_after: cannot be combined with xfetch_beta; set only one".into());
+            return Err(ConfigError::new(
+                "refresh_after",
+                "cannot be combined with xfetch_beta; set only one",
+            ));
         }
         match self.xfetch_beta {
             Some(beta) if !(beta.is_finite() && beta > 0.0) => {
-                Err(format!("xfetch_beta: a finite number above 0, found {beta}"))
+                Err(ConfigError::new("xfetch_beta", format!("a finite number above 0, found {beta}")))
             }
             _ => Ok(()),
         }

@@ -8,6 +8,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use serde::{Deserialize, Serialize};
+use sim_core::ConfigError;
 use sim_core::{Describe, SimDuration, Time};
 
 /// Queue discipline: the order in which waiting work is served, and the work that is dropped.
@@ -48,12 +49,15 @@ impl Discipline {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self) -> Result<(), String> {
+    pub fn validate(&self) -> Result<(), ConfigError> {
         match self {
             Discipline::CoDel { target, interval } | Discipline::AdaptiveLifo { target, interval, .. }
                 if *target == SimDuration::ZERO || *interval == SimDuration::ZERO =>
             {
-                Err("target and interval: must be above 0, or all queued work is dropped".into())
+                Err(ConfigError::new(
+                    "",
+                    "target and interval: must be above 0, or all queued work is dropped",
+                ))
             }
             _ => Ok(()),
         }

@@ -1,6 +1,7 @@
 //! Load shedding: a server rejects work on arrival, before it costs anything. `super::queue` drops work later.
 
 use serde::{Deserialize, Serialize};
+use sim_core::ConfigError;
 use sim_core::policy::concurrency::{Limit, LimitConfig};
 use sim_core::policy::concurrency_limits::ConcurrencyLimits;
 use sim_core::{Describe, SimDuration, Time};
@@ -53,12 +54,14 @@ impl ShedConfig {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self) -> Result<(), String> {
+    pub fn validate(&self) -> Result<(), ConfigError> {
         match self {
-            ShedConfig::Priority { classes: 0, .. } => Err("Priority: classes: at least 1".into()),
+            ShedConfig::Priority { classes: 0, .. } => {
+                Err(ConfigError::new("Priority.classes", "at least 1"))
+            }
             ShedConfig::Concurrency(config) => config.validate(),
             ShedConfig::ConcurrencyLimits(config) => {
-                config.validate().map_err(|reason| format!("ConcurrencyLimits: {reason}"))
+                config.validate().map_err(|error| error.within("ConcurrencyLimits"))
             }
             _ => Ok(()),
         }

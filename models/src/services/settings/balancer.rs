@@ -1,6 +1,7 @@
 //! Settings of load balancers in scenario files.
 
 use serde::{Deserialize, Serialize};
+use sim_core::ConfigError;
 use sim_core::{Describe, Ratio, SimDuration};
 
 use crate::services::policy::BreakerConfig;
@@ -251,68 +252,76 @@ impl BalancerConfig {
     ///
     /// # Errors
     /// Returns the invalid field and the reason.
-    pub fn validate(&self, instances: u32) -> Result<(), (&'static str, String)> {
+    pub fn validate(&self, instances: u32) -> Result<(), ConfigError> {
         match self.algorithm {
-            Choice::BestOf(0) => return Err(("algorithm", "BestOf: at least 1".into())),
-            Choice::Range { keys: 0 } => return Err(("algorithm", "keys: at least 1".into())),
+            Choice::BestOf(0) => return Err(ConfigError::new("algorithm.BestOf", "at least 1")),
+            Choice::Range { keys: 0 } => return Err(ConfigError::new("algorithm.keys", "at least 1")),
             Choice::ConsistentHash { virtual_nodes: 0, .. } => {
-                return Err(("algorithm", "virtual_nodes: at least 1 for each instance".into()));
+                return Err(ConfigError::new("algorithm.virtual_nodes", "at least 1 for each instance"));
             }
             Choice::ConsistentHash { virtual_nodes, .. }
                 if u64::from(virtual_nodes) * u64::from(instances) > POINTS_MAX =>
             {
                 let reason = format!(
-                    "virtual_nodes: at most {POINTS_MAX} on the whole ring; {instances} instances with {virtual_nodes} each"
+                    "at most {POINTS_MAX} on the whole ring; {instances} instances with {virtual_nodes} each"
                 );
-                return Err(("algorithm", reason));
+                return Err(ConfigError::new("algorithm.virtual_nodes", reason));
             }
             Choice::ConsistentHash { bound: Some(bound), .. } if !(bound.is_finite() && bound > 1.0) => {
-                let reason = format!("bound: a finite number above 1, as 1 is an even share; found {bound}");
-                return Err(("algorithm", reason));
+                let reason = format!("a finite number above 1, as 1 is an even share; found {bound}");
+                return Err(ConfigError::new("algorithm.bound", reason));
             }
             _ => {}
         }
         if let Some(outliers) = self.outliers {
-            outliers.validate().map_err(|reason| ("outliers", reason))?;
+            outliers.validate().map_err(|error| error.within("outliers"))?;
         }
         if let Some(detection) = self.outlier_detection {
             if self.outliers.is_some() {
                 let reason = "cannot be combined with outliers; remove one of the two";
-                return Err(("outlier_detection", reason.into()));
+                return Err(ConfigError::new("outlier_detection", reason));
             }
-            detection.validate().map_err(|reason| ("outlier_detection", reason))?;
+            detection.validate().map_err(|error| error.within("outlier_detection"))?;
         }
         if let Some(check) = self.health {
-            check.validate().map_err(|reason| ("health", reason))?;
+            check.validate().map_err(|error| error.within("health"))?;
         }
         if let Some(breaker) = self.breaker {
-            breaker.validate().map_err(|reason| ("breaker", reason))?;
+            breaker.validate().map_err(|error| error.within("breaker"))?;
         }
         Ok(())
     }
 }
 
 impl Outliers {
-    fn validate(&self) -> Result<(), String> {
+    fn validate(&self) -> Result<(), ConfigError> {
         if self.consecutive_failures == 0 {
-            return Err("consecutive_failures: at least 1 in a row".into());
+            return Err(ConfigError::new("consecutive_failures", "at least 1 in a row"));
         }
         if self.base_ejection_time == SimDuration::ZERO {
-            return Err("base_ejection_time: a length above 0".into());
+            return Err(ConfigError::new("base_ejection_time", "a length above 0"));
         }
         if self.max_share.get() <= 0.0 {
-            return Err("max_share: must be above 0; to disable ejection, remove `outliers`".into());
+            return Err(ConfigError::new(
+                "max_share",
+                "must be above 0; to disable ejection, remove `outliers`",
+            ));
         }
         if self.decay_interval < MIN_INTERVAL {
-            return Err(format!("decay_interval: at least {MIN_INTERVAL}"));
+            return Err(ConfigError::new("decay_interval", format!("at least {MIN_INTERVAL}")));
         }
         match self.rate {
             Some(rate) if rate.interval < MIN_INTERVAL => {
-                Err(format!("rate: interval: at least {MIN_INTERVAL}"))
+                Err(ConfigError::new("rate.interval", format!("at least {MIN_INTERVAL}")))
             }
-            Some(rate) if rate.minimum_calls == 0 => Err("rate: minimum_calls: at least 1".into()),
+            Some(rate) if rate.minimum_calls == 0 => {
+                Err(ConfigError::new("rate.minimum_calls", "at least 1"))
+            }
             Some(rate) if !(rate.stdev_factor.is_finite() && rate.stdev_factor > 0.0) => {
-                Err(format!("rate: stdev_factor: a finite number above 0, found {}", rate.stdev_factor))
+                Err(ConfigError::new(
+                    "rate.stdev_factor",
+                    format!("a finite number above 0, found {}", rate.stdev_factor),
+                ))
             }
             _ => Ok(()),
         }
@@ -320,17 +329,20 @@ impl Outliers {
 }
 
 impl OutlierDetection {
-    fn validate(&self) -> Result<(), String> {
+    fn validate(&self) -> Result<(), ConfigError> {
         if self.consecutive_5xx == 0 {
-            return Err("consecutive_5xx: at least 1".into());
+            return Err(ConfigError::new("consecutive_5xx", "at least 1"));
         }
         if self.interval < MIN_INTERVAL {
-            return Err(format!("interval: at least {MIN_INTERVAL}"));
+            return Err(ConfigError::new("interval", format!("at least {MIN_INTERVAL}")));
         }
         if self.base_ejection_time == SimDuration::ZERO || self.max_ejection_time < self.base_ejection_time {
-            return Err(format!(
-                "max_ejection_time ({}): at least base_ejection_time ({}), which is above 0",
-                self.max_ejection_time, self.base_ejection_time
+            return Err(ConfigError::new(
+                "",
+                format!(
+                    "max_ejection_time ({}): at least base_ejection_time ({}), which is above 0",
+                    self.max_ejection_time, self.base_ejection_time
+                ),
             ));
         }
         Ok(())
@@ -338,18 +350,24 @@ impl OutlierDetection {
 }
 
 impl HealthCheck {
-    fn validate(&self) -> Result<(), String> {
+    fn validate(&self) -> Result<(), ConfigError> {
         if self.interval < MIN_INTERVAL {
-            return Err(format!("interval: at least {MIN_INTERVAL}"));
+            return Err(ConfigError::new("interval", format!("at least {MIN_INTERVAL}")));
         }
         if self.timeout == SimDuration::ZERO || self.timeout > self.interval {
-            return Err(format!(
-                "timeout ({}): above 0, and at most interval ({}): each check must finish before the next is sent",
-                self.timeout, self.interval
+            return Err(ConfigError::new(
+                "",
+                format!(
+                    "timeout ({}): above 0, and at most interval ({}): each check must finish before the next is sent",
+                    self.timeout, self.interval
+                ),
             ));
         }
         if self.unhealthy_threshold == 0 || self.healthy_threshold == 0 {
-            return Err("unhealthy_threshold and healthy_threshold: must be at least 1".into());
+            return Err(ConfigError::new(
+                "",
+                "unhealthy_threshold and healthy_threshold: must be at least 1",
+            ));
         }
         Ok(())
     }
@@ -380,7 +398,7 @@ mod tests {
             ("(health: Some((every: \"1s\", timeout: \"1s\", down_after: 0, up_after: 1)))", "health"),
         ] {
             let config: BalancerConfig = ron::from_str(text).expect("a balancer");
-            assert_eq!(config.validate(20).map_err(|(field, _)| field), Err(field), "{text}");
+            assert_eq!(config.validate(20).map_err(|error| error.path), Err(field.to_string()), "{text}");
         }
         assert_eq!(BalancerConfig::default().validate(1), Ok(()));
     }

@@ -156,7 +156,7 @@ impl Service {
             if topic.subscriptions[..index].iter().any(|other| other.name() == subscription.name()) {
                 return refuse(
                     format!("{path}.name"),
-                    "required: an earlier subscription has the same service",
+                    "required, because an earlier subscription has the same service",
                 );
             }
             self.check_consumer(&path, subscription, broker)?;

@@ -1,6 +1,7 @@
 //! What is known of a service's capacity, in a graph that was imported from traces.
 
 use serde::{Deserialize, Serialize};
+use sim_core::ConfigError;
 use sim_core::{Describe, Rate, Ratio};
 
 use super::{Service, ServiceSpec, path_of};
@@ -51,19 +52,20 @@ impl Ranges {
         *self == Ranges::default()
     }
 
-    pub(super) fn validate(&self) -> Result<(), (&'static str, String)> {
+    pub(super) fn validate(&self) -> Result<(), ConfigError> {
         for (field, range) in [("workers", self.workers), ("cores", self.cores)] {
             if let Some((least, most)) = range.filter(|(least, most)| !(1..=*most).contains(least)) {
-                return Err((
+                return Err(ConfigError::new(
                     field,
                     format!("expected two counts from 1, the smaller first; found {least} and {most}"),
                 ));
             }
         }
         match self.cpu_share.filter(|(least, most)| least > most) {
-            Some((least, most)) => {
-                Err(("cpu_share", format!("the smaller share comes first; found {least} and {most}")))
-            }
+            Some((least, most)) => Err(ConfigError::new(
+                "cpu_share",
+                format!("the smaller share comes first; found {least} and {most}"),
+            )),
             None => Ok(()),
         }
     }

@@ -1,6 +1,7 @@
 //! Settings of the steps that repeat or compensate other steps.
 
 use serde::{Deserialize, Serialize};
+use sim_core::ConfigError;
 use sim_core::{Describe, Rng, SimDuration};
 
 use super::Step;
@@ -81,20 +82,26 @@ impl Times {
         }
     }
 
-    pub(super) fn validate(&self) -> Result<(), String> {
+    pub(super) fn validate(&self) -> Result<(), ConfigError> {
         let in_range = |name: &str, min: u32, value: f64| {
             let is_valid = (f64::from(min)..=f64::from(COUNT_MAX)).contains(&value);
-            if is_valid { Ok(()) } else { Err(format!("{name}{min} to {COUNT_MAX}, found {value}")) }
+            if is_valid {
+                Ok(())
+            } else {
+                Err(ConfigError::new(name, format!("{min} to {COUNT_MAX}, found {value}")))
+            }
         };
         match self {
             Times::Fixed(count) => in_range("", 0, f64::from(*count)),
-            Times::Uniform { min, max } if min > max => Err(format!("min: at most max ({max}), found {min}")),
-            Times::Uniform { max, .. } => in_range("max: ", 0, f64::from(*max)),
-            Times::Poisson { mean } => in_range("mean: ", 0, *mean),
-            Times::Geometric { mean } => in_range("mean: ", 1, *mean),
+            Times::Uniform { min, max } if min > max => {
+                Err(ConfigError::new("min", format!("at most max ({max}), found {min}")))
+            }
+            Times::Uniform { max, .. } => in_range("max", 0, f64::from(*max)),
+            Times::Poisson { mean } => in_range("mean", 0, *mean),
+            Times::Geometric { mean } => in_range("mean", 1, *mean),
             Times::Weighted(counts) => {
                 validate_weights(counts)?;
-                counts.iter().try_for_each(|(_, count)| in_range("counts: ", 0, f64::from(*count)))
+                counts.iter().try_for_each(|(_, count)| in_range("counts", 0, f64::from(*count)))
             }
         }
     }
@@ -118,11 +125,15 @@ pub(crate) fn pick<T>(weighted: &[(f64, T)], unit: f64) -> &T {
     chosen
 }
 
-pub(super) fn validate_weights<T>(weighted: &[(f64, T)]) -> Result<(), String> {
+pub(super) fn validate_weights<T>(weighted: &[(f64, T)]) -> Result<(), ConfigError> {
     if let Some((weight, _)) = weighted.iter().find(|(weight, _)| !(0.0..=1e18).contains(weight)) {
-        return Err(format!("weights: 0 to 1e18, found {weight}"));
+        return Err(ConfigError::new("weights", format!("0 to 1e18, found {weight}")));
     }
-    if total(weighted) > 0.0 { Ok(()) } else { Err("at least one weight must be above 0".into()) }
+    if total(weighted) > 0.0 {
+        Ok(())
+    } else {
+        Err(ConfigError::new("", "at least one weight must be above 0"))
+    }
 }
 
 /// Inverts the Poisson distribution. Probabilities are kept as logarithms, because e^−mean underflows for large means.

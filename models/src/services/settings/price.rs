@@ -1,6 +1,7 @@
 //! Settings of prices.
 
 use serde::{Deserialize, Serialize};
+use sim_core::ConfigError;
 use sim_core::{Describe, SimDuration};
 
 use crate::interface::prices::check_prices;
@@ -30,7 +31,7 @@ impl Price {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self) -> Result<(), (&'static str, String)> {
+    pub fn validate(&self) -> Result<(), ConfigError> {
         let all = [
             ("instance_hour", self.instance_hour),
             ("core_hour", self.core_hour),
@@ -39,11 +40,14 @@ impl Price {
         if let Some((from, factor)) =
             self.by_day.iter().find(|entry| !(entry.1.is_finite() && entry.1 >= 0.0))
         {
-            return Err(("by_day", format!("a finite factor of 0 or more, found {factor} from {from} on")));
+            return Err(ConfigError::new(
+                "by_day",
+                format!("a finite factor of 0 or more, found {factor} from {from} on"),
+            ));
         }
         let is_in_order = self.by_day.windows(2).all(|pair| pair[0].0 < pair[1].0);
         if !is_in_order || self.by_day.last().is_some_and(|(from, _)| *from >= DAY) {
-            return Err(("by_day", "times must be ascending and below 24 h".into()));
+            return Err(ConfigError::new("by_day", "times must be ascending and below 24 h"));
         }
         check_prices(&all)
     }

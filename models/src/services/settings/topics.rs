@@ -151,7 +151,7 @@ impl Subscription {
         if self.backoff.is_some() && self.redelivery_delay > SimDuration::ZERO {
             return refuse(format!("{path}.backoff"), "set either `backoff` or `redelivery_delay`, not both");
         }
-        self.redelivery().check_backoff().or_else(|reason| refuse(format!("{path}.backoff"), reason))
+        self.redelivery().backoff.validate().map_err(|error| error.within(&format!("{path}.backoff")))
     }
 
     /// Checks that time passes between the deliveries of a message that always fails.

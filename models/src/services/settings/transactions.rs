@@ -207,7 +207,7 @@ impl Service {
                 format!("\"{store}\" has no locks; add `locks: {{\"{name}\": (ttl: \"10s\")}}` to it")
             }
             Some(_) => format!("\"{store}\" has no lock \"{name}\"; it has {}", known.join(", ")),
-            None => format!("required: the name of a lock of \"{store}\"; it has {}", known.join(", ")),
+            None => format!("requires the name of a lock of \"{store}\"; it has {}", known.join(", ")),
         };
         refuse(format!("{path}.route"), reason)
     }

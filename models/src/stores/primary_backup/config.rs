@@ -232,12 +232,12 @@ impl Replication {
                 );
             }
             Fencing::Replicas { min, .. } if !(1..=replicas).contains(&min) => {
-                return fail("fencing", format!("min: 1 to {replicas}, the replicas, found {min}"));
+                return fail("fencing.min", format!("1 to {replicas}, the replicas, found {min}"));
             }
             // Replicas reply only once per second, so a shorter limit could make a healthy replica count as
             // unresponsive.
             Fencing::Replicas { max_lag, .. } if max_lag < SimDuration::secs(2) => {
-                return fail("fencing", format!("max_lag: 2s at least, found {max_lag}"));
+                return fail("fencing.max_lag", format!("2s at least, found {max_lag}"));
             }
             _ => {}
         }
@@ -247,12 +247,12 @@ impl Replication {
         let wanted = self.commit.replicas();
         if self.commit != Commit::Asynchronous && !(1..=replicas).contains(&wanted) {
             let reason = format!(
-                "replicas: 1 to {replicas}, the nodes besides the primary and the lock service, found {wanted}"
+                "1 to {replicas}, the nodes besides the primary and the lock service, found {wanted}"
             );
-            return fail("commit", reason);
+            return fail("commit.replicas", reason);
         }
         if let Commit::SemiSynchronous { timeout: SimDuration::ZERO, .. } = self.commit {
-            return fail("commit", "timeout: a length above 0".into());
+            return fail("commit.timeout", "a length above 0".into());
         }
         self.check_lease()
     }

@@ -113,7 +113,7 @@ impl Model for Quorum {
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         if let config::Placement::Copysets { scatter: scatter @ 10_001.. } = self.placement {
-            return Err(ConfigError::new("placement", format!("scatter: at most 10000, found {scatter}")));
+            return Err(ConfigError::new("placement.scatter", format!("at most 10000, found {scatter}")));
         }
         let perfect_clocks = cluster.clock.offset == SimDuration::ZERO && cluster.clock.drift_ppm == 0.0;
         let (numbers, count) = regions(cluster);

@@ -45,35 +45,34 @@ impl Servers {
         }
         for (index, group) in self.groups.iter().enumerate() {
             let checked = self.check_member(group);
-            checked.map_err(|(field, reason)| invalid(format!("groups[{index}].{field}"), reason))?;
+            checked.map_err(|error| error.within(&format!("groups[{index}]")))?;
         }
         Ok(())
     }
 
-    /// Returns the invalid field of a group, and the reason.
-    fn check_member(&self, group: &ServerGroup) -> Result<(), (&'static str, String)> {
+    fn check_member(&self, group: &ServerGroup) -> Result<(), ConfigError> {
         match &group.recipe {
-            Some(name) => _ = recipes::named(name).map_err(|reason| ("recipe", reason))?,
+            Some(name) => _ = recipes::named(name).map_err(|reason| invalid("recipe", reason))?,
             None if !group.options.is_empty() => {
-                return Err(("options", "`options` requires `recipe`; add them to `command`".into()));
+                return Err(invalid("options", "`options` requires `recipe`; add them to `command`"));
             }
             None => {}
         }
         if group.recipe.is_some() && !group.options.is_empty() {
-            return Err(("options", "`command` replaces that of the recipe; add the options to it".into()));
+            return Err(invalid("options", "`command` replaces that of the recipe; add the options to it"));
         }
         let has_link = group.mounts.values().any(|mount| matches!(mount, ServerMount::Project(_)));
         if has_link && self.project_of(group).is_none() {
-            return Err((
+            return Err(invalid(
                 "mounts",
-                "`Project` requires the model's `project` or `load`, and a group without a `recipe`".into(),
+                "`Project` requires the model's `project` or `load`, and a group without a `recipe`",
             ));
         }
         if self.load.is_some() && group.template.is_some() {
-            return Err(("template", "use either a `template` or the model's `load`".into()));
+            return Err(invalid("template", "use either a `template` or the model's `load`"));
         }
         if self.load.is_some() && group.name == TEST_GROUP && !group.runs_load {
-            return Err((
+            return Err(invalid(
                 "name",
                 format!("the node that runs `load` is in the group {TEST_GROUP}; choose another name"),
             ));
@@ -81,10 +80,10 @@ impl Servers {
         let names =
             Vec::from_iter(self.groups.iter().filter(|own| !own.runs_load).map(|own| own.name.as_str()));
         if let Some(name) = group.after.iter().find(|name| !names.contains(&name.as_str())) {
-            return Err(("after", template::unknown("group", name, &names)));
+            return Err(invalid("after", template::unknown("group", name, &names)));
         }
         if self.awaited_by(group).contains(&group.name.as_str()) {
-            return Err(("after", format!("{} would wait for itself", group.name)));
+            return Err(invalid("after", format!("{} would wait for itself", group.name)));
         }
         Ok(())
     }

@@ -310,7 +310,7 @@ impl Servers {
                     .and_then(|()| group.check_server(self.load.is_some()))
                     .and_then(|()| survival::check(group, self.spares(group)))
             };
-            checked.map_err(|error| invalid(format!("groups[{index}].{}", error.path), error.message))?;
+            checked.map_err(|error| error.within(&format!("groups[{index}]")))?;
         }
         if self.max_writes_per_key.is_some() && !self.has_keys() {
             return Err(invalid(

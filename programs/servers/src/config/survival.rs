@@ -22,7 +22,7 @@ pub(super) fn check(group: &ServerGroup, is_spared: bool) -> Result<(), ConfigEr
             | Fault::Run(_)
             | Fault::BitFlips(_)
             | Fault::Truncate(_)
-            | Fault::Misdirect(_) => fault.validate(&Names::default()),
+            | Fault::Misdirect(_) => fault.validate(&Names::default()).map_err(|error| error.to_string()),
             _ => Err("expected Restart, Crash without Wipe, SyncFails, DiskFull, BitFlips, Truncate, Misdirect or Run. A hunt \
                       always tries pauses, stalls and a bad network; put any other fault into `faults`"
                 .into()),

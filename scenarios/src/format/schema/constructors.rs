@@ -3,6 +3,7 @@
 
 use models::interface::Model;
 use models::interface::prices::check_prices;
+use sim_core::ConfigError;
 use sim_core::env::network::LinkRngScope;
 use sim_core::{ClockConfig, DiskConfig, Distribution, LinkConfig, ProcessorConfig, SimDuration, Time};
 
@@ -80,7 +81,7 @@ impl ClusterSpec {
 
 impl Prices {
     /// Validates the prices.
-    pub fn check(&self) -> Result<(), (&'static str, String)> {
+    pub fn check(&self) -> Result<(), ConfigError> {
         check_prices(&[("node_hour", self.node_hour), ("region_gigabyte", self.region_gigabyte)])
     }
 }

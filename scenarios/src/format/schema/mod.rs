@@ -37,7 +37,7 @@ pub use check::CustomCheck;
 pub(crate) use check_class::CheckClass;
 pub(crate) use constructors::DEFAULT_NETWORK;
 pub use model::ModelSpec;
-pub(crate) use model::{AnyModel, InvalidSetting, ModelConstants};
+pub(crate) use model::{AnyModel, ModelConstants};
 pub use teaching::FILE_SHAPE;
 
 /// A scenario: system, load, faults and checks.

@@ -100,12 +100,6 @@ pub struct ModelConstants {
 
 erased_serde::serialize_trait_object!(AnyModel);
 
-/// A scenario validation error, with valid names for "did you mean" suggestions.
-pub(crate) struct InvalidSetting {
-    pub(crate) error: ConfigError,
-    pub(crate) names: Vec<String>,
-}
-
 impl ModelSpec {
     /// Wraps a model. To use it in scenario files, also [`register`](crate::format::schema::registry::register) it.
     pub fn new<M: Model>(model: M) -> ModelSpec {

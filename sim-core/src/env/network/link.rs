@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::env::random::distribution::Distribution;
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 use crate::types::time::{SimDuration, Time};
 use crate::types::units::{Bandwidth, Bytes, Ratio};
@@ -117,19 +118,22 @@ impl LinkConfig {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self) -> Result<(), String> {
-        self.latency.validate().map_err(|reason| format!("latency: {reason}"))?;
+    pub fn validate(&self) -> Result<(), ConfigError> {
+        self.latency.validate().map_err(|error| error.within("latency"))?;
         for (i, (kind, latency)) in self.latency_by_kind.iter().enumerate() {
-            latency.validate().map_err(|reason| format!("latency_by_kind: {kind}: {reason}"))?;
+            latency.validate().map_err(|error| error.within(&format!("latency_by_kind[{i}][1]")))?;
             if self.latency_by_kind[..i].iter().any(|(other, _)| other == kind) {
-                return Err(format!("latency_by_kind: {kind} is given twice"));
+                return Err(ConfigError::new("latency_by_kind", format!("{kind} is given twice")));
             }
         }
         if self.reorder.get() > 0.0 && self.reorder_by == SimDuration::ZERO {
-            return Err("reorder: it needs reorder_by, the maximum time that a message is held back".into());
+            return Err(ConfigError::new(
+                "reorder",
+                "it needs reorder_by, the maximum time that a message is held back",
+            ));
         }
         if self.queue.is_some() && self.bandwidth.is_none() {
-            return Err("queue: it needs bandwidth, for which messages wait".into());
+            return Err(ConfigError::new("queue", "it needs bandwidth, for which messages wait"));
         }
         Ok(())
     }

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::env::network::NetworkConfig;
 use crate::env::network::link::LinkConfig;
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 use crate::types::peer::Peer;
 use crate::types::time::SimDuration;
@@ -122,7 +123,7 @@ impl Topology {
     ///
     /// # Errors
     /// Fails if `rtt` or `one_way` names an unknown region, or if two regions have no route between them.
-    pub fn distances(&self) -> Result<Vec<SimDuration>, String> {
+    pub fn distances(&self) -> Result<Vec<SimDuration>, ConfigError> {
         // Use twice the one-way latency as the edge weight, and halve each route's total. That rounds once per route
         // instead of once per hop.
         let mut graph: DiGraphMap<u16, u64> = DiGraphMap::new();
@@ -146,10 +147,9 @@ impl Topology {
                     let name = |index: u16| {
                         self.regions.get_index(index.into()).map_or("", |(name, _)| name.as_str())
                     };
-                    return Err(format!(
-                        "rtt: there is no route from \"{}\" to \"{}\"",
-                        name(from),
-                        name(to)
+                    return Err(ConfigError::new(
+                        "rtt",
+                        format!("there is no route from \"{}\" to \"{}\"", name(from), name(to)),
                     ));
                 };
                 distances.push(SimDuration(twice / 2));
@@ -159,14 +159,17 @@ impl Topology {
     }
 
     /// Returns the indexes of two distinct regions.
-    fn region_pair(&self, field: &str, a: &String, b: &String) -> Result<(u16, u16), String> {
+    fn region_pair(&self, field: &str, a: &String, b: &String) -> Result<(u16, u16), ConfigError> {
         let find = |name: &String| {
-            self.regions.get_index_of(name).ok_or_else(|| format!("{field}: there is no region \"{name}\""))
+            self.regions
+                .get_index_of(name)
+                .ok_or_else(|| ConfigError::new(field, format!("there is no region \"{name}\"")))
         };
         let (a_index, b_index) = (find(a)?, find(b)?);
         if a_index == b_index {
-            return Err(format!(
-                "{field}: \"{a}\" is given a distance to itself; that is within_zone's latency"
+            return Err(ConfigError::new(
+                field,
+                format!("\"{a}\" is given a distance to itself; that is within_zone's latency"),
             ));
         }
         Ok((a_index as u16, b_index as u16))
@@ -176,25 +179,28 @@ impl Topology {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self) -> Result<(), String> {
+    pub fn validate(&self) -> Result<(), ConfigError> {
         if self.regions.is_empty() {
-            return Err("regions: there are none".into());
+            return Err(ConfigError::new("regions", "there are none"));
         }
         for (region, zones) in &self.regions {
             if let Some((i, zone)) = zones.iter().enumerate().find(|(i, zone)| zones[..*i].contains(zone)) {
-                return Err(format!("regions: \"{region}\" has zone \"{zone}\" twice (entry {})", i + 1));
+                return Err(ConfigError::new(
+                    "regions",
+                    format!("\"{region}\" has zone \"{zone}\" twice (entry {})", i + 1),
+                ));
             }
         }
         for (i, (a, b, _)) in self.rtt.iter().enumerate() {
             let repeated =
                 |(x, y, _): &(String, String, SimDuration)| (x == a && y == b) || (x == b && y == a);
             if self.rtt[..i].iter().any(repeated) {
-                return Err(format!("rtt: the pair {a}–{b} is given twice"));
+                return Err(ConfigError::new("rtt", format!("the pair {a}–{b} is given twice")));
             }
         }
         for (i, (a, b, _)) in self.one_way.iter().enumerate() {
             if self.one_way[..i].iter().any(|(x, y, _)| x == a && y == b) {
-                return Err(format!("one_way: the route from {a} to {b} is given twice"));
+                return Err(ConfigError::new("one_way", format!("the route from {a} to {b} is given twice")));
             }
         }
         for link in self.links() {
@@ -215,7 +221,11 @@ impl Placement {
     ///
     /// # Errors
     /// Fails if [`Topology::validate`] does.
-    pub fn new(topology: &Topology, nodes: Vec<ZoneId>, clients: Vec<ZoneId>) -> Result<Placement, String> {
+    pub fn new(
+        topology: &Topology,
+        nodes: Vec<ZoneId>,
+        clients: Vec<ZoneId>,
+    ) -> Result<Placement, ConfigError> {
         topology.validate()?;
         let mut regions = Vec::new();
         for (index, zones) in topology.regions.values().enumerate() {
@@ -352,7 +362,7 @@ mod tests {
             let mut topology = three_regions();
             change(&mut topology);
             let error = topology.validate().expect_err(part);
-            assert!(error.contains(part), "{error}");
+            assert!(error.to_string().contains(part), "{error}");
         };
         refuse(|t| t.rtt[0].0 = "nowhere".into(), "no region \"nowhere\"");
         refuse(|t| t.rtt.truncate(1), "no route");

@@ -7,6 +7,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Rng, fast, normal};
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 use crate::types::time::SimDuration;
 use crate::types::units::Ratio;
@@ -217,48 +218,52 @@ impl Distribution {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self) -> Result<(), String> {
+    pub fn validate(&self) -> Result<(), ConfigError> {
         match self {
             Distribution::Uniform { min, max } if min > max => {
-                Err(format!("Uniform: min ({min}) is greater than max ({max})"))
+                Err(ConfigError::new("Uniform", format!("min ({min}) is greater than max ({max})")))
             }
-            Distribution::LogNormal { sigma, .. } if !(sigma.is_finite() && *sigma >= 0.0) => {
-                Err(format!("LogNormal: sigma is a finite number, 0 or more, found {sigma}"))
-            }
+            Distribution::LogNormal { sigma, .. } if !(sigma.is_finite() && *sigma >= 0.0) => Err(
+                ConfigError::new("LogNormal", format!("sigma is a finite number, 0 or more, found {sigma}")),
+            ),
             Distribution::Pareto { shape, .. } if !(shape.is_finite() && *shape > 0.0) => {
-                Err(format!("Pareto: shape is a finite number above 0, found {shape}"))
+                Err(ConfigError::new("Pareto", format!("shape is a finite number above 0, found {shape}")))
             }
             Distribution::Mixture(parts) => {
                 if parts.is_empty() {
-                    return Err("Mixture: it has no parts".into());
+                    return Err(ConfigError::new("Mixture", "it has no parts"));
                 }
-                for (weight, part) in parts {
+                for (index, (weight, part)) in parts.iter().enumerate() {
                     if !(weight.is_finite() && *weight >= 0.0) {
-                        return Err(format!(
-                            "Mixture: a weight is a finite number, 0 or more, found {weight}"
+                        return Err(ConfigError::new(
+                            "Mixture",
+                            format!("a weight is a finite number, 0 or more, found {weight}"),
                         ));
                     }
-                    part.validate()?;
+                    part.validate().map_err(|error| error.within(&format!("Mixture[{index}][1]")))?;
                 }
                 let total: f64 = parts.iter().map(|(weight, _)| weight).sum();
                 if total > 0.0 && total.is_finite() {
                     Ok(())
                 } else {
-                    Err("Mixture: the weights add up to 0".into())
+                    Err(ConfigError::new("Mixture", "the weights add up to 0"))
                 }
             }
             Distribution::Quantiles(points) => {
                 if points.is_empty() {
-                    return Err("Quantiles: no points are given".into());
+                    return Err(ConfigError::new("Quantiles", "no points are given"));
                 }
                 let rising = points.windows(2).all(|pair| pair[0].0 < pair[1].0 && pair[0].1 <= pair[1].1);
                 if rising {
                     Ok(())
                 } else {
-                    Err("Quantiles: shares must increase, and durations must not decrease".into())
+                    Err(ConfigError::new(
+                        "Quantiles",
+                        "shares must increase, and durations must not decrease",
+                    ))
                 }
             }
-            Distribution::Shifted { of, .. } => of.validate(),
+            Distribution::Shifted { of, .. } => of.validate().map_err(|error| error.within("Shifted.of")),
             _ => Ok(()),
         }
     }

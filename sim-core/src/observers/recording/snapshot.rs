@@ -72,6 +72,12 @@ impl Field {
     pub fn content(&self) -> &str {
         self.value.get(..self.content_bytes).unwrap_or(&self.value)
     }
+
+    /// The content without the term with which a model may begin a log entry.
+    #[must_use]
+    pub fn content_without_term(&self) -> &str {
+        self.term.map_or(self.content(), |term| conventions::without_term(self.content(), term))
+    }
 }
 
 impl LogEntry {

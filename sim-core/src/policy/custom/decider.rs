@@ -26,14 +26,15 @@ struct Running {
 impl Decider {
     #[must_use]
     pub fn new(settings: &CustomPolicy, decision: Decision) -> Decider {
-        Decider(Shared::new(Running { decision, policy: settings.start(decision), rng: Rng::from_key(0) }))
+        let policy = settings.start(decision).map_err(|error| error.to_string());
+        Decider(Shared::new(Running { decision, policy, rng: Rng::from_key(0) }))
     }
 
     /// Returns the policy to its first state, as in a new process.
     pub fn restart(&self, settings: &CustomPolicy) {
         let mut running = self.0.lock();
         if running.policy.is_ok() {
-            running.policy = settings.start(running.decision);
+            running.policy = settings.start(running.decision).map_err(|error| error.to_string());
         }
     }
 

@@ -11,6 +11,7 @@ use super::expressions::{Expressions, Program};
 use super::interface::Policy;
 use super::number::Number;
 use super::registry::{self, Params};
+use crate::types::config_error::ConfigError;
 use crate::types::describe::Describe;
 use crate::types::nearest::{nearest, unknown};
 
@@ -45,38 +46,42 @@ pub struct CustomPolicy {
 
 /// The compiled assignments, which all copies of the settings share. They follow from the other fields.
 #[derive(Clone, Default)]
-struct Compiled(Arc<OnceLock<Result<Arc<Program>, String>>>);
+struct Compiled(Arc<OnceLock<Result<Arc<Program>, ConfigError>>>);
 
 impl CustomPolicy {
     /// Validates the settings.
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self, decision: Decision) -> Result<(), String> {
+    pub fn validate(&self, decision: Decision) -> Result<(), ConfigError> {
         let has_peers = matches!(decision, Decision::Admit | Decision::Balance);
         let has_expressions =
             self.decide.len() + self.observe.len() + self.state.len() + self.peer_state.len() > 0;
         let refusals = [
             (
                 self.sample.is_some() && decision != Decision::Balance,
-                "sample: only `balance_by` has a sample",
+                "sample",
+                "only `balance_by` has a sample",
             ),
-            (self.sample == Some(0), "sample: at least 1"),
+            (self.sample == Some(0), "sample", "at least 1"),
             (
                 !self.peer_state.is_empty() && !has_peers,
-                "peer_state: only for `admit_by` and `balance_by`; use `state`",
+                "peer_state",
+                "only for `admit_by` and `balance_by`; use `state`",
             ),
             (
                 !self.observe.is_empty() && decision == Decision::Scale,
-                "observe: an autoscaler sees no requests; use `decide`",
+                "observe",
+                "an autoscaler sees no requests; use `decide`",
             ),
             (
                 self.rust.is_some() && has_expressions,
-                "rust: replaces `decide`, `observe` and the state; remove those",
+                "rust",
+                "replaces `decide`, `observe` and the state; remove those",
             ),
         ];
-        match refusals.iter().find(|(applies, _)| *applies) {
-            Some((_, reason)) => Err((*reason).into()),
+        match refusals.iter().find(|(applies, ..)| *applies) {
+            Some((_, field, reason)) => Err(ConfigError::new(*field, *reason)),
             None => self.start(decision).map(drop),
         }
     }
@@ -101,34 +106,39 @@ impl CustomPolicy {
         unread.into_iter().map(|name| (name, nearest(name, read.iter().copied()))).collect()
     }
 
-    fn program(&self, decision: Decision) -> Result<Arc<Program>, String> {
+    fn program(&self, decision: Decision) -> Result<Arc<Program>, ConfigError> {
         self.compiled.0.get_or_init(|| Program::compile(self, decision).map(Arc::new)).clone()
     }
 
     /// Creates the policy of one client or node.
-    pub(super) fn start(&self, decision: Decision) -> Result<Box<dyn Policy>, String> {
+    pub(super) fn start(&self, decision: Decision) -> Result<Box<dyn Policy>, ConfigError> {
         let Some(name) = &self.rust else {
             return Ok(Box::new(Expressions::new(self.program(decision)?)));
         };
         let all = registry::all();
         if all.is_empty() {
-            return Err(format!(
-                "rust: unknown policy \"{name}\"; use `cargo run --` in the crate that registers it"
+            return Err(ConfigError::new(
+                "rust",
+                format!("unknown policy \"{name}\"; use `cargo run --` in the crate that registers it"),
             ));
         }
         let entry = all.iter().find(|entry| entry.name == name);
-        let entry = entry
-            .ok_or_else(|| format!("rust: {}", unknown("policy", name, all.iter().map(|own| own.name))))?;
+        let entry = entry.ok_or_else(|| {
+            ConfigError::new("rust", unknown("policy", name, all.iter().map(|own| own.name)))
+        })?;
         let mut params: BTreeMap<_, _> = entry.defaults.iter().copied().collect();
         for (name, number) in &self.params {
             match params.get_mut(name.as_str()) {
                 Some(value) => *value = number.get(),
                 None => {
-                    return Err(format!("params: {}", unknown("parameter", name, params.keys().copied())));
+                    return Err(ConfigError::new(
+                        "params",
+                        unknown("parameter", name, params.keys().copied()),
+                    ));
                 }
             }
         }
-        (entry.new)(&Params(params)).map_err(|error| format!("params: {error}"))
+        (entry.new)(&Params(params)).map_err(|error| ConfigError::new("params", error.to_string()))
     }
 }
 

@@ -75,6 +75,11 @@ pub(crate) fn log_entry(text: &str) -> (&str, Option<u64>) {
     (text.strip_suffix(COMMITTED).unwrap_or(text), term)
 }
 
+/// Returns `write x1 5` for an entry of term 3 that is written as `t3 write x1 5`.
+pub(crate) fn without_term(text: &str, term: u64) -> &str {
+    text.strip_prefix(&format!("t{term} ")).unwrap_or(text)
+}
+
 /// The nodes and log entries that a sentence names.
 pub(crate) fn involved(record: &Record, sentence: &str) -> Involved {
     let separates = |c: char| !(c.is_alphanumeric() || c == '_' || c == '-');

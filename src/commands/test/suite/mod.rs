@@ -2,6 +2,7 @@
 
 mod output;
 
+use sim_core::ConfigError;
 use std::path::Path;
 use std::process::ExitCode;
 use std::sync::atomic::Ordering;
@@ -37,8 +38,6 @@ struct Grade {
 
 /// A test's program and trial, or the reason why the program cannot start.
 type Prepared = Result<(String, Trial), String>;
-/// A field of a test, and what is wrong with it.
-type InvalidField = (&'static str, String);
 
 impl Grade {
     fn of(test: SuiteTest, prepared: Prepared, wishes: &Wishes<'_>) -> Result<Grade, CliError> {
@@ -154,9 +153,11 @@ fn read(path: &str) -> Result<(String, String), CliError> {
     }
 }
 
-fn prepare(test: &SuiteTest, bin: Result<String, String>, args: &TestArgs) -> Result<Prepared, InvalidField> {
-    let words = shlex::split(&test.options).ok_or(("options", "a quotation mark is not closed".into()))?;
-    let parsed = OptionLine::try_parse_from(words).map_err(|error| ("options", first_paragraphs(&error)));
+fn prepare(test: &SuiteTest, bin: Result<String, String>, args: &TestArgs) -> Result<Prepared, ConfigError> {
+    let words = shlex::split(&test.options)
+        .ok_or_else(|| ConfigError::new("options", "a quotation mark is not closed"))?;
+    let parsed = OptionLine::try_parse_from(words)
+        .map_err(|error| ConfigError::new("options", first_paragraphs(&error)));
     let (OptionLine { mut options }, own) = (parsed?, &args.options);
     options.args.splice(..0, own.args.iter().cloned());
     options.set.extend_from_slice(&own.set);
@@ -172,8 +173,8 @@ fn prepare(test: &SuiteTest, bin: Result<String, String>, args: &TestArgs) -> Re
     };
     // The rest of a message quotes the generated scenario.
     let first_line = |reason: String| reason.lines().next().unwrap_or_default().to_string();
-    let with = |field, additions: &Additions<'_>| {
-        Trial::new(&options, &bin, additions).map_err(|reason| (field, first_line(reason)))
+    let with = |field: &str, additions: &Additions<'_>| {
+        Trial::new(&options, &bin, additions).map_err(|reason| ConfigError::new(field, first_line(reason)))
     };
     let mut additions = Additions { description: test.about.as_deref(), ..Additions::default() };
     with("options", &additions)?;

@@ -103,10 +103,8 @@ fn content(run: &Index<'_>, field: &Field) -> String {
         .map_or_else(|| label(field), |term| format!("{} from {} {term}", label(field), epoch_word(run)))
 }
 
-/// A model shows an entry of term 2 as `t2 x1=5`.
 fn label(field: &Field) -> String {
-    let bare = field.term.and_then(|term| field.content().strip_prefix(&format!("t{term} ")));
-    shown(bare.unwrap_or(field.content()))
+    shown(field.content_without_term())
 }
 
 fn epoch_word(run: &Index<'_>) -> &'static str {

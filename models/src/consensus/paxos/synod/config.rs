@@ -106,9 +106,7 @@ impl Synod {
                 return fail(&format!("proposers[{index}].value"), reason);
             }
         }
-        if let Err(reason) = self.backoff.validate() {
-            return fail("backoff", reason);
-        }
+        self.backoff.validate().map_err(|error| error.within("backoff"))?;
         if self.backoff.mean().is_some_and(|mean| mean < WAIT_MIN) {
             return fail("backoff", format!("the mean must be {WAIT_MIN} at least"));
         }

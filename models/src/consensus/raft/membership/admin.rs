@@ -5,6 +5,7 @@
 //! leader stopped.
 
 use serde::{Deserialize, Serialize};
+use sim_core::ConfigError;
 use sim_core::{Describe, SimDuration};
 
 /// An administrative command. Commands run in the order listed.
@@ -63,15 +64,15 @@ impl Action {
     }
 
     /// Validates the action's node indexes for a cluster of `nodes` nodes.
-    pub(crate) fn check(&self, nodes: u32) -> Result<(), String> {
+    pub(crate) fn check(&self, nodes: u32) -> Result<(), ConfigError> {
         let named: &[u32] = match self {
             Action::AddLearner(node) | Action::AddServer(node) | Action::RemoveServer(node) => &[*node],
             Action::SetVoters(list) if list.is_empty() => {
-                return Err("SetVoters: requires at least one node".into());
+                return Err(ConfigError::new("SetVoters", "requires at least one node"));
             }
             Action::SetVoters(list) => {
                 if let Some(twice) = list.iter().enumerate().find(|(i, node)| list[..*i].contains(node)) {
-                    return Err(format!("SetVoters: node {} is named twice", twice.1));
+                    return Err(ConfigError::new("SetVoters", format!("node {} is named twice", twice.1)));
                 }
                 list
             }
@@ -79,7 +80,9 @@ impl Action {
             Action::RemoveLeader => &[],
         };
         match named.iter().find(|node| **node >= nodes) {
-            Some(node) => Err(format!("there is no node {node}; there are 0 to {}", nodes - 1)),
+            Some(node) => {
+                Err(ConfigError::new("", format!("there is no node {node}; there are 0 to {}", nodes - 1)))
+            }
             None => Ok(()),
         }
     }

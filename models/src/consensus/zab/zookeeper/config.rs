@@ -138,6 +138,6 @@ impl ZooKeeper {
                 return Err(ConfigError::new(field, format!("must be at most {max}, found {found}")));
             }
         }
-        self.role_change_time.validate().map_err(|reason| ConfigError::new("role_change_time", reason))
+        self.role_change_time.validate().map_err(|error| error.within("role_change_time"))
     }
 }

@@ -172,7 +172,7 @@ impl Rumor {
                 fail("schedule", "a cycle lasts at least 1us".into())
             }
             CallSchedule::Asynchronous(gap) => match gap.validate() {
-                Err(reason) => fail("schedule", reason),
+                Err(error) => Err(error.within("schedule.Asynchronous")),
                 Ok(()) if gap.mean().is_none_or(|mean| mean == SimDuration::ZERO) => {
                     fail("schedule", "the gaps have a mean above 0".into())
                 }

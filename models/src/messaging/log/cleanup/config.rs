@@ -1,6 +1,7 @@
 //! Settings for log retention and compaction, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
+use sim_core::ConfigError;
 use sim_core::{Describe, Ratio, SimDuration};
 
 /// Retention and compaction for topic 0. Brokers remove old records one segment at a time. The active (last) segment
@@ -64,17 +65,20 @@ impl Cleanup {
     ///
     /// # Errors
     /// Returns the name of the invalid field and the reason.
-    pub(in crate::messaging::log) fn check(&self) -> Result<(), (&'static str, String)> {
+    pub(in crate::messaging::log) fn check(&self) -> Result<(), ConfigError> {
         if self.retention.is_none() && self.retention_records.is_none() && self.compaction.is_none() {
-            return Err(("retention", "retention, retention_records or compaction is required".into()));
+            return Err(ConfigError::new(
+                "retention",
+                "retention, retention_records or compaction is required",
+            ));
         }
         for (field, found) in [("interval", self.interval), ("segment_time", self.segment_time)] {
             if found < SimDuration::ms(10) {
-                return Err((field, format!("10ms at least, found {found}")));
+                return Err(ConfigError::new(field, format!("10ms at least, found {found}")));
             }
         }
         if self.segment_records == 0 {
-            return Err(("segment_records", "1 at least, found 0".into()));
+            return Err(ConfigError::new("segment_records", "1 at least, found 0"));
         }
         Ok(())
     }

@@ -40,11 +40,10 @@ impl Kafka {
         if let Some(found) = self.flush_messages.filter(|messages| *messages != 1) {
             return fail("flush_messages", format!("only 1 is modeled, found {found}; use 1 or omit it"));
         }
-        self.log().check(nodes).map_err(|ConfigError { path, message: reason }| {
+        self.log().check(nodes).map_err(|ConfigError { path, message }| {
             let (prefix, field) = path.split_at(path.rfind('.').map_or(0, |dot| dot + 1));
             let renamed = FIELD_NAMES.iter().find(|(base, _)| *base == field);
-            let reason = reason.replace("replication_factor", "default_replication_factor");
-            ConfigError::new(format!("{prefix}{}", renamed.map_or(field, |(_, own)| own)), reason)
+            ConfigError::new(format!("{prefix}{}", renamed.map_or(field, |(_, own)| own)), message)
         })
     }
 

@@ -1,6 +1,7 @@
 //! Settings of a projection, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
+use sim_core::ConfigError;
 use sim_core::{Describe, Distribution, SimDuration};
 
 /// A read model (CQRS). Clients write events to topic 0, and the projection's nodes apply them in order. A key's state
@@ -67,13 +68,13 @@ impl Projection {
     ///
     /// # Errors
     /// Returns the name of the invalid field and the reason.
-    pub(in crate::messaging::log) fn check(&self) -> Result<(), (&'static str, String)> {
+    pub(in crate::messaging::log) fn check(&self) -> Result<(), ConfigError> {
         if !(1..=1_000).contains(&self.replicas) {
-            return Err(("replicas", format!("1 to 1000, found {}", self.replicas)));
+            return Err(ConfigError::new("replicas", format!("1 to 1000, found {}", self.replicas)));
         }
         if let Some(interval) = self.snapshots.filter(|interval| *interval < SimDuration::ms(10)) {
-            return Err(("snapshots", format!("10ms at least, found {interval}")));
+            return Err(ConfigError::new("snapshots", format!("10ms at least, found {interval}")));
         }
-        self.apply.validate().map_err(|reason| ("apply", reason))
+        self.apply.validate().map_err(|error| error.within("apply"))
     }
 }

@@ -1,10 +1,11 @@
 //! The settings of a gRPC channel, from `channel_arg_names.h`, `subchannel.cc`, `wait-for-ready.md`, `keepalive.md` and gRFC A62.
 
 use serde::{Deserialize, Serialize};
+use sim_core::ConfigError;
 use sim_core::{Describe, Distribution};
 
 use super::check_open_time;
-use crate::services::settings::proxies::{Invalid, at_least_one};
+use crate::services::settings::proxies::at_least_one;
 
 /// A gRPC channel, with the names and defaults of its arguments. Each wait to reconnect is 1.6 times the last, give or
 /// take 20%. The server's `max_connection_age` is a setting of the service. Not modelled: the server's limit on
@@ -71,7 +72,7 @@ impl Default for Grpc {
 }
 
 impl Grpc {
-    pub(super) fn validate(&self) -> Result<(), Invalid> {
+    pub(super) fn validate(&self) -> Result<(), ConfigError> {
         let initial = self.initial_reconnect_backoff_ms;
         at_least_one("initial_reconnect_backoff_ms", initial)?;
         at_least_one("min_reconnect_backoff_ms", self.min_reconnect_backoff_ms)?;
@@ -79,7 +80,7 @@ impl Grpc {
         at_least_one("keepalive_timeout_ms", self.keepalive_timeout_ms)?;
         at_least_one("max_concurrent_streams", self.max_concurrent_streams.unwrap_or(1))?;
         if self.max_reconnect_backoff_ms < initial {
-            return Err((
+            return Err(ConfigError::new(
                 "max_reconnect_backoff_ms",
                 format!("at least initial_reconnect_backoff_ms ({initial})"),
             ));

@@ -1,10 +1,10 @@
 //! The settings of HikariCP, from `HikariConfig.java` and `HikariPool.java`.
 
 use serde::{Deserialize, Serialize};
+use sim_core::ConfigError;
 use sim_core::{Describe, Distribution, SimDuration};
 
 use super::{check_open_time, check_pool_size};
-use crate::services::settings::proxies::Invalid;
 
 /// HikariCP 6, with its names and defaults. One thread opens the connections, and sleeps for 30 ms after each. A call
 /// holds a connection until its reply, and closes it if it gives up. Not modelled: `keepaliveTime`, validation queries,
@@ -55,10 +55,13 @@ impl Default for HikariCP {
 
 impl HikariCP {
     /// Refuses the values that HikariCP rejects, or replaces with a default.
-    pub(super) fn validate(&self) -> Result<(), Invalid> {
+    pub(super) fn validate(&self) -> Result<(), ConfigError> {
         check_pool_size("maximumPoolSize", self.maximum_pool_size)?;
         if self.minimum_idle > Some(self.maximum_pool_size) {
-            return Err(("minimumIdle", format!("at most maximumPoolSize ({})", self.maximum_pool_size)));
+            return Err(ConfigError::new(
+                "minimumIdle",
+                format!("at most maximumPoolSize ({})", self.maximum_pool_size),
+            ));
         }
         for (field, time, min) in [
             ("connectionTimeout", self.connection_timeout, SimDuration::ms(250)),
@@ -66,11 +69,14 @@ impl HikariCP {
             ("idleTimeout", self.idle_timeout, SimDuration::secs(10)),
         ] {
             if time > SimDuration::ZERO && time < min {
-                return Err((field, format!("0 or at least {min}: HikariCP does not use {time}")));
+                return Err(ConfigError::new(
+                    field,
+                    format!("0 or at least {min}: HikariCP does not use {time}"),
+                ));
             }
         }
         if !(2..=40).contains(&self.life_time_variance_factor) {
-            return Err((
+            return Err(ConfigError::new(
                 "lifeTimeVarianceFactor",
                 format!("2 to 40, found {}", self.life_time_variance_factor),
             ));

@@ -5,9 +5,10 @@ pub(crate) mod hikari;
 
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
+use sim_core::ConfigError;
 use sim_core::{Describe, Distribution, Ratio, SimDuration};
 
-use super::proxies::{Invalid, at_least_1_ms, at_least_one};
+use super::proxies::{at_least_1_ms, at_least_one};
 use grpc::Grpc;
 use hikari::HikariCP;
 
@@ -172,15 +173,18 @@ impl Connections {
         matches!(self, Connections::Pool(pool) if pool.per_instance)
     }
 
-    pub(super) fn validate(&self) -> Result<(), Invalid> {
+    pub(super) fn validate(&self) -> Result<(), ConfigError> {
         match self {
             Connections::Pool(pool) => {
                 check_pool_size("size", pool.size)?;
                 if pool.min_idle > pool.size {
-                    return Err(("min_idle", format!("at most size ({})", pool.size)));
+                    return Err(ConfigError::new("min_idle", format!("at most size ({})", pool.size)));
                 }
                 if pool.max_idle.is_some_and(|max| max < pool.min_idle) {
-                    return Err(("max_idle", format!("at least min_idle ({})", pool.min_idle)));
+                    return Err(ConfigError::new(
+                        "max_idle",
+                        format!("at least min_idle ({})", pool.min_idle),
+                    ));
                 }
                 at_least_1_ms("tcp_user_timeout", pool.tcp_user_timeout)?;
                 at_least_1_ms("idle_timeout", pool.idle_timeout)?;
@@ -201,26 +205,29 @@ impl Connections {
     }
 }
 
-pub(super) fn check_pool_size(field: &'static str, size: u32) -> Result<(), Invalid> {
+pub(super) fn check_pool_size(field: &'static str, size: u32) -> Result<(), ConfigError> {
     if (1..=POOL_SIZE_MAX).contains(&size) {
         Ok(())
     } else {
-        Err((field, format!("1 to {POOL_SIZE_MAX}, found {size}")))
+        Err(ConfigError::new(field, format!("1 to {POOL_SIZE_MAX}, found {size}")))
     }
 }
 
-pub(super) fn check_open_time(time: &Distribution) -> Result<(), Invalid> {
-    time.validate().map_err(|reason| ("open_time", reason))
+pub(super) fn check_open_time(time: &Distribution) -> Result<(), ConfigError> {
+    time.validate().map_err(|error| error.within("open_time"))
 }
 
-fn check_opening(time: &Distribution, timeout: SimDuration, reconnect: Reconnect) -> Result<(), Invalid> {
+fn check_opening(time: &Distribution, timeout: SimDuration, reconnect: Reconnect) -> Result<(), ConfigError> {
     at_least_1_ms("connect_timeout", Some(timeout))?;
     at_least_1_ms("reconnect.initial", Some(reconnect.initial))?;
     if !(reconnect.multiplier.is_finite() && reconnect.multiplier >= 1.0) {
-        return Err(("reconnect.multiplier", format!("at least 1, found {}", reconnect.multiplier)));
+        return Err(ConfigError::new(
+            "reconnect.multiplier",
+            format!("at least 1, found {}", reconnect.multiplier),
+        ));
     }
     if reconnect.max < reconnect.initial {
-        return Err(("reconnect.max", format!("at least initial ({})", reconnect.initial)));
+        return Err(ConfigError::new("reconnect.max", format!("at least initial ({})", reconnect.initial)));
     }
     check_open_time(time)
 }

@@ -1,6 +1,7 @@
 //! Autoscaling settings in scenario files. The `scaler` module applies them.
 
 use serde::{Deserialize, Serialize};
+use sim_core::ConfigError;
 use sim_core::policy::custom::decision::Decision;
 use sim_core::policy::custom::settings::CustomPolicy;
 use sim_core::{Bytes, Describe, Distribution, Rate, Ratio, SimDuration};
@@ -189,26 +190,29 @@ impl Autoscale {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self) -> Result<(), (&'static str, String)> {
+    pub fn validate(&self) -> Result<(), ConfigError> {
         if self.max == 0 || self.max < self.min {
-            return Err(("max", format!("at least 1, and at least min ({})", self.min)));
+            return Err(ConfigError::new("max", format!("at least 1, and at least min ({})", self.min)));
         }
         if self.min == 0 && !self.is_on_demand() && !self.rule.uses_lag() && self.rule.policy().is_none() {
             let reason = "0 requires the rule OnDemand or a level Lag: other levels need a running instance to measure load";
-            return Err(("min", reason.into()));
+            return Err(ConfigError::new("min", reason));
         }
-        self.start.validate().map_err(|reason| ("start", reason))?;
+        self.start.validate().map_err(|error| error.within("start"))?;
         for (field, span) in [("interval", self.interval), ("report_interval", self.report_interval)] {
             if span < MIN_INTERVAL {
-                return Err((field, format!("at least {MIN_INTERVAL}")));
+                return Err(ConfigError::new(field, format!("at least {MIN_INTERVAL}")));
             }
         }
         for (field, behavior) in [("up", &self.up), ("down", &self.down)] {
             if behavior.limits.as_ref().is_some_and(Vec::is_empty) {
-                return Err((field, "limits: at least one; leave it out for the default".into()));
+                return Err(ConfigError::new(
+                    format!("{field}.limits"),
+                    "at least one; leave it out for the default",
+                ));
             }
         }
-        self.rule.validate().map_err(|reason| ("rule", reason))
+        self.rule.validate().map_err(|error| error.within("rule"))
     }
 }
 
@@ -237,24 +241,28 @@ impl ScaleRule {
         }
     }
 
-    fn validate(&self) -> Result<(), String> {
+    fn validate(&self) -> Result<(), ConfigError> {
         let steps = match self {
-            ScaleRule::Target(levels) if levels.is_empty() => return Err("Target: at least one level".into()),
+            ScaleRule::Target(levels) if levels.is_empty() => {
+                return Err(ConfigError::new("Target", "at least one level"));
+            }
             ScaleRule::Target(levels) => return levels.iter().try_for_each(Level::validate),
             ScaleRule::OnDemand { idle } if *idle < MIN_INTERVAL => {
-                return Err(format!("OnDemand: idle: at least {MIN_INTERVAL}"));
+                return Err(ConfigError::new("OnDemand.idle", format!("at least {MIN_INTERVAL}")));
             }
             ScaleRule::ScaleBy(policy) => {
-                return policy.validate(Decision::Scale).map_err(|reason| format!("ScaleBy: {reason}"));
+                return policy.validate(Decision::Scale).map_err(|error| error.within("ScaleBy"));
             }
             ScaleRule::OnDemand { .. } => return Ok(()),
-            ScaleRule::Steps { up, .. } if up.is_empty() => return Err("Steps: up: at least one step".into()),
+            ScaleRule::Steps { up, .. } if up.is_empty() => {
+                return Err(ConfigError::new("Steps.up", "at least one step"));
+            }
             ScaleRule::Steps { up, down } => up.iter().chain(down),
         };
         for (level, instances) in steps {
             level.validate()?;
             if *instances == 0 {
-                return Err("Steps: each step must add or remove at least 1 instance".into());
+                return Err(ConfigError::new("Steps", "each step must add or remove at least 1 instance"));
             }
         }
         Ok(())
@@ -262,8 +270,12 @@ impl ScaleRule {
 }
 
 impl Level {
-    fn validate(&self) -> Result<(), String> {
-        if self.get() > 0.0 { Ok(()) } else { Err(format!("{self:?}: a level above 0")) }
+    fn validate(&self) -> Result<(), ConfigError> {
+        if self.get() > 0.0 {
+            Ok(())
+        } else {
+            Err(ConfigError::new("", format!("{self:?}: a level above 0")))
+        }
     }
 
     /// Returns the level as a plain number.
@@ -298,7 +310,7 @@ mod tests {
         ] {
             let text = format!("({text}, start: Fixed(\"1s\"))");
             let config: Autoscale = ron::from_str(&text).unwrap_or_else(|reason| panic!("{text}: {reason}"));
-            assert_eq!(config.validate().map_err(|(field, _)| field), Err(field), "{text}");
+            assert_eq!(config.validate().map_err(|error| error.path), Err(field.to_string()), "{text}");
         }
         let zero = "(min: 0, max: 1, start: Fixed(\"1s\"), rule: OnDemand(idle: \"5min\"))";
         assert_eq!(ron::from_str::<Autoscale>(zero).expect("functions").validate(), Ok(()));

@@ -1,6 +1,7 @@
 //! Settings for probes and for the startup and shutdown of instances, with the rules, names and defaults of Kubernetes.
 
 use serde::{Deserialize, Serialize};
+use sim_core::ConfigError;
 use sim_core::{Describe, Distribution, SimDuration};
 
 /// A Kubernetes probe: the kubelet on each instance's machine tests the instance periodically. A `Pause` fault also
@@ -114,24 +115,24 @@ impl ContainerProbe {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self, stops: bool) -> Result<(), (&'static str, String)> {
+    pub fn validate(&self, stops: bool) -> Result<(), ConfigError> {
         if self.period < MIN_PERIOD {
-            return Err(("period", format!("at least {MIN_PERIOD}")));
+            return Err(ConfigError::new("period", format!("at least {MIN_PERIOD}")));
         }
         if self.timeout == SimDuration::ZERO {
-            return Err(("timeout", "above 0".into()));
+            return Err(ConfigError::new("timeout", "above 0"));
         }
         if self.failure_threshold == 0 {
-            return Err(("failure_threshold", "at least 1".into()));
+            return Err(ConfigError::new("failure_threshold", "at least 1"));
         }
         if self.success_threshold == 0 || (stops && self.success_threshold != 1) {
             let reason = if stops { "1 for liveness and startup probes" } else { "at least 1" };
-            return Err(("success_threshold", reason.into()));
+            return Err(ConfigError::new("success_threshold", reason));
         }
         if !stops && self.termination_grace_period.is_some() {
-            return Err((
+            return Err(ConfigError::new(
                 "termination_grace_period",
-                "not allowed for a readiness probe, which never stops an instance".into(),
+                "not allowed for a readiness probe, which never stops an instance",
             ));
         }
         Ok(())
@@ -171,7 +172,7 @@ mod tests {
             let text = format!("(check: Worker, {text})");
             let probe: ContainerProbe =
                 ron::from_str(&text).unwrap_or_else(|reason| panic!("{text}: {reason}"));
-            assert_eq!(probe.validate(stops).map_err(|(field, _)| field), Err(field), "{text}");
+            assert_eq!(probe.validate(stops).map_err(|error| error.path), Err(field.to_string()), "{text}");
         }
         let twice: ContainerProbe =
             ron::from_str("(check: Worker, success_threshold: 2)").expect("a readiness probe");

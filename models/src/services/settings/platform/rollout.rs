@@ -5,6 +5,7 @@
 
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
+use sim_core::ConfigError;
 use sim_core::{Describe, Ratio, SimDuration};
 
 use super::int_or_percent::Amount;
@@ -156,33 +157,36 @@ impl Rollout {
     ///
     /// # Errors
     /// Returns the first invalid field and the reason.
-    pub fn validate(&self) -> Result<(), (&'static str, String)> {
+    pub fn validate(&self) -> Result<(), ConfigError> {
         if self.interval.is_some_and(|every| every < MIN_INTERVAL) {
-            return Err(("interval", format!("at least {MIN_INTERVAL}")));
+            return Err(ConfigError::new("interval", format!("at least {MIN_INTERVAL}")));
         }
         if let Strategy::Canary { steps, .. } = &self.strategy
             && let Some(pair) = steps.windows(2).find(|pair| pair[1].0 < pair[0].0)
         {
-            return Err((
-                "strategy",
-                format!("steps: {} after {}; shares must not decrease", pair[1].0, pair[0].0),
+            return Err(ConfigError::new(
+                "strategy.steps",
+                format!("{} after {}; shares must not decrease", pair[1].0, pair[0].0),
             ));
         }
         if let Strategy::Rolling { max_surge, max_unavailable }
         | Strategy::Canary { max_surge, max_unavailable, .. } = &self.strategy
             && [max_surge, max_unavailable].iter().all(|limit| limit.round_up(1) == 0)
         {
-            return Err(("strategy", "max_surge and max_unavailable: at least one of them above 0".into()));
+            return Err(ConfigError::new(
+                "strategy",
+                "max_surge and max_unavailable: at least one of them above 0",
+            ));
         }
         if self.version.as_ref().is_some_and(|version| version.requests_until_oom == Some(0)) {
-            return Err(("version.requests_until_oom", "at least 1".into()));
+            return Err(ConfigError::new("version.requests_until_oom", "at least 1"));
         }
         match &self.rollback {
             Some(rollback) if rollback.interval < MIN_INTERVAL => {
-                Err(("rollback.interval", format!("at least {MIN_INTERVAL}")))
+                Err(ConfigError::new("rollback.interval", format!("at least {MIN_INTERVAL}")))
             }
             Some(rollback) if rollback.progress_deadline < MIN_INTERVAL => {
-                Err(("rollback.progress_deadline", format!("at least {MIN_INTERVAL}")))
+                Err(ConfigError::new("rollback.progress_deadline", format!("at least {MIN_INTERVAL}")))
             }
             _ => Ok(()),
         }
@@ -232,7 +236,7 @@ mod tests {
             ("rollback: Some((share: 0.9, progress_deadline: \"0s\"))", "rollback.progress_deadline"),
         ] {
             let rollout = read(&format!("(from: \"1s\", {text})"));
-            assert_eq!(rollout.validate().map_err(|(field, _)| field), Err(field), "{text}");
+            assert_eq!(rollout.validate().map_err(|error| error.path), Err(field.to_string()), "{text}");
         }
     }
 

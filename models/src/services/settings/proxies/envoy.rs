@@ -1,9 +1,10 @@
 //! The settings of Envoy.
 
 use serde::{Deserialize, Serialize};
+use sim_core::ConfigError;
 use sim_core::{Describe, Ratio, SimDuration};
 
-use super::{Invalid, Placement, Product, at_least_1_ms, at_least_one, check_keywords};
+use super::{Placement, Product, at_least_1_ms, at_least_one, check_keywords};
 use crate::services::settings::balancer::{BalancerConfig, Choice, HealthCheck, OutlierDetection};
 
 const RETRY_CONDITIONS: &str = "5xx, gateway-error, reset, connect-failure, retriable-status-codes, retriable-4xx, \
@@ -240,19 +241,25 @@ impl Product for Envoy {
         Placement { upstream: &self.upstream, instances: self.instances, zones: &self.zones }
     }
 
-    fn validate(&self, servers: u32) -> Result<(), Invalid> {
+    fn validate(&self, servers: u32) -> Result<(), ConfigError> {
         at_least_one("consecutive_gateway_failure", self.consecutive_gateway_failure.unwrap_or(1))?;
         if self.consecutive_gateway_failure.is_some() && self.outlier_detection.is_none() {
-            return Err(("consecutive_gateway_failure", "requires `outlier_detection`".into()));
+            return Err(ConfigError::new("consecutive_gateway_failure", "requires `outlier_detection`"));
         }
         check_keywords("retry_on", &self.retry_on, RETRY_CONDITIONS)?;
         at_least_1_ms("connect_timeout", Some(self.connect_timeout))?;
         at_least_1_ms("base_interval", Some(self.base_interval))?;
         if self.max_interval.is_some_and(|max| max < self.base_interval) {
-            return Err(("max_interval", format!("at least base_interval ({})", self.base_interval)));
+            return Err(ConfigError::new(
+                "max_interval",
+                format!("at least base_interval ({})", self.base_interval),
+            ));
         }
         if self.host_selection_retry_max_attempts > SELECTIONS_MAX {
-            return Err(("host_selection_retry_max_attempts", format!("at most {SELECTIONS_MAX}")));
+            return Err(ConfigError::new(
+                "host_selection_retry_max_attempts",
+                format!("at most {SELECTIONS_MAX}"),
+            ));
         }
         if let Some(check) = self.health_checks {
             at_least_1_ms("health_checks.interval", Some(check.interval))?;

@@ -1,11 +1,10 @@
 //! The settings of HAProxy.
 
 use serde::{Deserialize, Serialize};
+use sim_core::ConfigError;
 use sim_core::{Describe, SimDuration};
 
-use super::{
-    Invalid, Placement, Product, at_least_1_ms, at_least_one, check_backup, check_keywords, keywords,
-};
+use super::{Placement, Product, at_least_1_ms, at_least_one, check_backup, check_keywords, keywords};
 
 const RETRY_CONDITIONS: &str = "none, conn-failure, empty-response, junk-response, response-timeout, 0rtt-rejected, \
                                 401, 403, 404, 408, 425, 500, 501, 502, 503, 504, all-retryable-errors";
@@ -218,11 +217,11 @@ impl Product for Haproxy {
         Placement { upstream: &self.upstream, instances: self.instances, zones: &self.zones }
     }
 
-    fn validate(&self, servers: u32) -> Result<(), Invalid> {
+    fn validate(&self, servers: u32) -> Result<(), ConfigError> {
         check_backup(&self.backup, servers)?;
         check_keywords("retry_on", &self.retry_on, RETRY_CONDITIONS)?;
         if keywords(&self.retry_on).any(|word| word == "none") && keywords(&self.retry_on).count() > 1 {
-            return Err(("retry_on", "\"none\" must be the only condition".into()));
+            return Err(ConfigError::new("retry_on", "\"none\" must be the only condition"));
         }
         for (field, time) in [
             ("timeout_connect", self.timeout_connect),
@@ -244,7 +243,7 @@ impl Product for Haproxy {
             ("on_marked_down", self.on_marked_down.is_some()),
         ];
         match users.into_iter().find(|(_, is_set)| *is_set && !self.check) {
-            Some((field, _)) => Err((field, "requires `check: true`".into())),
+            Some((field, _)) => Err(ConfigError::new(field, "requires `check: true`")),
             None => Ok(()),
         }
     }

@@ -36,15 +36,12 @@ pub enum Proxy {
     PgBouncer(PgBouncer),
 }
 
-/// A setting's name, and the reason why its value is invalid.
-pub(super) type Invalid = (&'static str, String);
-
 /// The settings of a product.
 trait Product {
     fn placement(&self) -> Placement<'_>;
 
     /// Checks the settings for an upstream with this number of servers.
-    fn validate(&self, servers: u32) -> Result<(), Invalid>;
+    fn validate(&self, servers: u32) -> Result<(), ConfigError>;
 }
 
 /// A proxy's place in the graph.
@@ -124,22 +121,21 @@ impl Service {
             if name == "users" || self.has_part(name) {
                 return Err(ConfigError::new(path, "this name is taken"));
             }
-            self.check_proxy(name, proxy)
-                .map_err(|(field, reason)| ConfigError::new(format!("{path}.{field}"), reason))?;
+            self.check_proxy(name, proxy).map_err(|error| error.within(&path))?;
         }
         Ok(())
     }
 
-    fn check_proxy(&self, name: &str, proxy: &Proxy) -> Result<(), Invalid> {
+    fn check_proxy(&self, name: &str, proxy: &Proxy) -> Result<(), ConfigError> {
         let upstream = proxy.product().placement().upstream;
         at_least_one("instances", proxy.instances())?;
         if self.origin(name).is_none() {
-            return Err(("upstream", "the proxies form a cycle; one must name a service".into()));
+            return Err(ConfigError::new("upstream", "the proxies form a cycle; one must name a service"));
         }
         let service = self.services.get(upstream);
         if service.and_then(|spec| spec.autoscale.as_ref()).is_some_and(|scale| scale.is_on_demand()) {
             let reason = format!("\"{upstream}\" scales on demand, so its platform routes the calls");
-            return Err(("upstream", reason));
+            return Err(ConfigError::new("upstream", reason));
         }
         let servers = service.map(ServiceSpec::nodes);
         let servers = servers.or(self.stores.get(upstream).map(|spec| spec.node_count()));
@@ -147,28 +143,31 @@ impl Service {
             let known: Vec<&str> =
                 self.services.keys().chain(self.stores.keys()).map(String::as_str).collect();
             let reason = format!("there is no service \"{upstream}\"; there are {}", known.join(", "));
-            return Err(("upstream", reason));
+            return Err(ConfigError::new("upstream", reason));
         };
         proxy.product().validate(servers)
     }
 }
 
-pub(super) fn at_least_one(field: &'static str, value: u32) -> Result<(), Invalid> {
-    if value == 0 { Err((field, "at least 1".into())) } else { Ok(()) }
+pub(super) fn at_least_one(field: &'static str, value: u32) -> Result<(), ConfigError> {
+    if value == 0 { Err(ConfigError::new(field, "at least 1")) } else { Ok(()) }
 }
 
-pub(super) fn at_least_1_ms(field: &'static str, value: Option<SimDuration>) -> Result<(), Invalid> {
+pub(super) fn at_least_1_ms(field: &'static str, value: Option<SimDuration>) -> Result<(), ConfigError> {
     match value {
-        Some(value) if value < SimDuration::ms(1) => Err((field, format!("at least 1ms, found {value}"))),
+        Some(value) if value < SimDuration::ms(1) => {
+            Err(ConfigError::new(field, format!("at least 1ms, found {value}")))
+        }
         _ => Ok(()),
     }
 }
 
-fn check_backup(backup: &[u32], servers: u32) -> Result<(), Invalid> {
+fn check_backup(backup: &[u32], servers: u32) -> Result<(), ConfigError> {
     match backup.iter().find(|server| **server >= servers) {
-        Some(server) => {
-            Err(("backup", format!("there is no instance {server}: they are 0 to {}", servers.max(1) - 1)))
-        }
+        Some(server) => Err(ConfigError::new(
+            "backup",
+            format!("there is no instance {server}: they are 0 to {}", servers.max(1) - 1),
+        )),
         None => Ok(()),
     }
 }
@@ -178,9 +177,11 @@ pub(in crate::services) fn keywords(list: &str) -> impl Iterator<Item = &str> {
     list.split([' ', ',']).filter(|word| !word.is_empty())
 }
 
-fn check_keywords(field: &'static str, list: &str, known: &str) -> Result<(), Invalid> {
+fn check_keywords(field: &'static str, list: &str, known: &str) -> Result<(), ConfigError> {
     match keywords(list).find(|word| keywords(known).all(|other| other != *word)) {
-        Some(word) => Err((field, format!("unknown condition \"{word}\"; there are {known}"))),
+        Some(word) => {
+            Err(ConfigError::new(field, format!("unknown condition \"{word}\"; there are {known}")))
+        }
         None => Ok(()),
     }
 }

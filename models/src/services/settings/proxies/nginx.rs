@@ -1,9 +1,10 @@
 //! The settings of nginx.
 
 use serde::{Deserialize, Serialize};
+use sim_core::ConfigError;
 use sim_core::{Describe, SimDuration};
 
-use super::{Invalid, Placement, Product, at_least_1_ms, at_least_one, check_backup};
+use super::{Placement, Product, at_least_1_ms, at_least_one, check_backup};
 
 /// nginx 1.22 as a reverse proxy in a service graph: `proxies: {"lb": Nginx(upstream: "api")}`.
 ///
@@ -127,15 +128,18 @@ impl Product for Nginx {
         Placement { upstream: &self.upstream, instances: self.instances, zones: &self.zones }
     }
 
-    fn validate(&self, servers: u32) -> Result<(), Invalid> {
+    fn validate(&self, servers: u32) -> Result<(), ConfigError> {
         if self.weight.len() > servers as usize {
-            return Err(("weight", format!("at most {servers} values, one for each instance")));
+            return Err(ConfigError::new(
+                "weight",
+                format!("at most {servers} values, one for each instance"),
+            ));
         }
         self.weight.iter().try_for_each(|weight| at_least_one("weight", *weight))?;
         check_backup(&self.backup, servers)?;
         let (timeout, second) = (self.fail_timeout.0, SimDuration::secs(1).0);
         if !timeout.is_multiple_of(second) {
-            return Err((
+            return Err(ConfigError::new(
                 "fail_timeout",
                 format!("whole seconds, such as \"{}s\"", timeout.div_ceil(second)),
             ));

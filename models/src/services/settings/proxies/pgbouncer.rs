@@ -1,9 +1,10 @@
 //! The settings of PgBouncer, from `doc/config.md`, `src/objects.c` and `src/janitor.c`.
 
 use serde::{Deserialize, Serialize};
+use sim_core::ConfigError;
 use sim_core::{Describe, Distribution, SimDuration};
 
-use super::{Invalid, Placement, Product, at_least_1_ms, at_least_one};
+use super::{Placement, Product, at_least_1_ms, at_least_one};
 use crate::services::settings::connections::{check_open_time, check_pool_size};
 
 /// PgBouncer, with its names and defaults, for one database and one user. A call is one transaction. A caller without
@@ -93,12 +94,15 @@ impl Product for PgBouncer {
         Placement { upstream: &self.upstream, instances: self.instances, zones: &self.zones }
     }
 
-    fn validate(&self, _: u32) -> Result<(), Invalid> {
+    fn validate(&self, _: u32) -> Result<(), ConfigError> {
         at_least_one("max_client_conn", self.max_client_conn)?;
         check_pool_size("default_pool_size", self.default_pool_size)?;
         check_pool_size("reserve_pool_size", self.reserve_pool_size.max(1))?;
         if self.min_pool_size > self.default_pool_size {
-            return Err(("min_pool_size", format!("at most default_pool_size ({})", self.default_pool_size)));
+            return Err(ConfigError::new(
+                "min_pool_size",
+                format!("at most default_pool_size ({})", self.default_pool_size),
+            ));
         }
         at_least_1_ms("server_connect_timeout", Some(self.server_connect_timeout))?;
         check_open_time(&self.open_time)

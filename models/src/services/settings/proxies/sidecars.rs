@@ -108,7 +108,7 @@ impl Service {
             );
         }
         self.check_proxy(&call.to, &Proxy::Envoy(envoy.with_route(settings)))
-            .map_err(|(field, reason)| ConfigError::new(format!("sidecar.{field}"), reason))
+            .map_err(|error| error.within("sidecar"))
     }
 }
 

@@ -47,10 +47,10 @@ pub(crate) fn validate(
                 };
                 let all = if i > 0 { " in the groups so far" } else { "" };
                 let message = format!(
-                    "Local: client {client} would call a service instance, because `users` has {nodes} nodes for {clients} \
+                    "client {client} would call a service instance, because `users` has {nodes} nodes for {clients} \
                      clients{all}; set users.nodes to {clients}, or route with Node(i)"
                 );
-                return refuse(format!("clients[{i}].routing"), message);
+                return refuse(format!("clients[{i}].routing.Local"), message);
             }
             Routing::LocalFrom(from) => {
                 let node = |client: u64| {

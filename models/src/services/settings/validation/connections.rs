@@ -88,8 +88,9 @@ impl Service {
             } else if service.is_some_and(|spec| spec.nodes() > COUNT_MAX) {
                 return refuse(path, format!("only for a service of at most {COUNT_MAX} instances"));
             }
-            let of_field = |(field, reason)| refuse(format!("{path}.{}.{field}", connections.name()), reason);
-            connections.validate().or_else(of_field)?;
+            connections
+                .validate()
+                .map_err(|error| error.within(&format!("{path}.{}", connections.name())))?;
         }
         Ok(())
     }
@@ -134,7 +135,7 @@ pub(super) fn check_server(path: &str, spec: &ServiceSpec) -> Result<(), ConfigE
     if spec.workers > COUNT_MAX {
         return refuse(format!("{path}.workers"), format!("at most {COUNT_MAX} with `recycle`"));
     }
-    recycle.boot_time.validate().or_else(|reason| refuse(format!("{path}.recycle.boot_time"), reason))
+    recycle.boot_time.validate().map_err(|error| error.within(&format!("{path}.recycle.boot_time")))
 }
 
 /// Checks what a database's queries and connections cost.
@@ -147,7 +148,7 @@ pub(super) fn check_store(path: &str, spec: &StoreSpec) -> Result<(), ConfigErro
                 format!("read, write, or one of them with a name, such as \"read/{route}\""),
             );
         }
-        time.validate().or_else(|reason| refuse(&path, reason))?;
+        time.validate().map_err(|error| error.within(&path))?;
     }
     if spec.cores.is_some() && spec.query_time.is_empty() && spec.connect_work.is_none() {
         let reason = "has no effect without work; add `query_time: {\"read\": \"1ms\", \"write\": \"2ms\"}`";
@@ -169,6 +170,5 @@ fn check_accepting(path: &str, max: Option<u32>, work: Option<&Distribution>) ->
     if max == Some(0) {
         return refuse(format!("{path}.max_connections"), "at least 1");
     }
-    work.map_or(Ok(()), Distribution::validate)
-        .or_else(|reason| refuse(format!("{path}.connect_work"), reason))
+    work.map_or(Ok(()), Distribution::validate).map_err(|error| error.within(&format!("{path}.connect_work")))
 }

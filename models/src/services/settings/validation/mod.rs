@@ -161,7 +161,7 @@ impl Service {
             if price.core_hour > 0.0 && !self.services.contains_key(name) {
                 return refuse(format!("{path}.core_hour"), "only services have cores; use instance_hour");
             }
-            price.validate().or_else(|(field, reason)| refuse(format!("{path}.{field}"), reason))?;
+            price.validate().map_err(|error| error.within(&path))?;
         }
         Ok(())
     }
@@ -177,7 +177,7 @@ impl Service {
         if spec.workers == 0 {
             return refuse(format!("{path}.workers"), "at least 1");
         }
-        spec.queue.validate().or_else(|reason| refuse(format!("{path}.queue"), reason))?;
+        spec.queue.validate().map_err(|error| error.within(&format!("{path}.queue")))?;
         let is_limit = |shed: &&ShedConfig| {
             matches!(shed, ShedConfig::Concurrency(_) | ShedConfig::ConcurrencyLimits(_))
         };
@@ -186,13 +186,13 @@ impl Service {
             return refuse(format!("{path}.shed"), reason);
         }
         for (i, shed) in spec.shed.iter().enumerate() {
-            shed.validate().or_else(|reason| refuse(format!("{path}.shed[{i}]"), reason))?;
+            shed.validate().map_err(|error| error.within(&format!("{path}.shed[{i}]")))?;
         }
         if let Some(policy) = &spec.admit_by {
-            policy.validate(Decision::Admit).or_else(|reason| refuse(format!("{path}.admit_by"), reason))?;
+            policy.validate(Decision::Admit).map_err(|error| error.within(&format!("{path}.admit_by")))?;
         }
         check_cores(path, spec.cores)?;
-        spec.ranges.validate().or_else(|(field, reason)| refuse(format!("{path}.ranges.{field}"), reason))?;
+        spec.ranges.validate().map_err(|error| error.within(&format!("{path}.ranges")))?;
         connections::check_server(path, spec)?;
         if spec.slowdown.is_some_and(|strain| strain.saturation == 0) {
             return refuse(format!("{path}.slowdown"), "saturation: at least 1");
@@ -234,8 +234,7 @@ impl Service {
             }
         }
         let Some(rollout) = &spec.rollout else { return Ok(()) };
-        let of_field = |(field, reason)| refuse(format!("{path}.rollout.{field}"), reason);
-        rollout.validate().or_else(of_field)?;
+        rollout.validate().map_err(|error| error.within(&format!("{path}.rollout")))?;
         let Some(version) = &rollout.version else { return Ok(()) };
         self.check_steps(
             spec,
@@ -262,7 +261,7 @@ impl Service {
         self.check_sidecar(edge, kept).or_else(|ConfigError { path: field, message: reason }| {
             refuse(format!("{path}.{field}"), reason)
         })?;
-        self.check_balance_by(edge, kept).or_else(|reason| refuse(format!("{path}.balance_by"), reason))?;
+        self.check_balance_by(edge, kept).map_err(|error| error.within(&format!("{path}.balance_by")))?;
         let kept = kept.get(&edge.to);
         kept.map_or(Ok(()), |kept| connections::check_pooled_call(path, edge, kept))?;
         let is_topic = self.topics.contains_key(&edge.to);
@@ -273,8 +272,7 @@ impl Service {
                     format!("\"{}\" is a database; it has {}", edge.to, store.routes().join(" and ")),
                 );
             }
-            let balancer = |(field, reason)| refuse(format!("{path}.balancer.{field}"), reason);
-            edge.balancer.validate(store.nodes).or_else(balancer)?;
+            edge.balancer.validate(store.nodes).map_err(|error| error.within(&format!("{path}.balancer")))?;
             return self.check_policies(path, edge);
         }
         let Some(spec) = self.services.get(&edge.to) else {
@@ -336,9 +334,7 @@ impl Service {
             let reason = format!("at least {MIN_INTERVAL}; omit it to disable caching");
             return refuse(format!("{path}.ttl"), reason);
         }
-        edge.balancer
-            .validate(spec.nodes())
-            .or_else(|(field, reason)| refuse(format!("{path}.balancer.{field}"), reason))?;
+        edge.balancer.validate(spec.nodes()).map_err(|error| error.within(&format!("{path}.balancer")))?;
         if edge.balancer.zone_aware && spec.zones.is_empty() {
             return refuse(
                 format!("{path}.balancer.zone_aware"),
@@ -349,7 +345,7 @@ impl Service {
     }
 
     /// Refuses a policy that would never choose.
-    fn check_balance_by(&self, edge: &Edge, kept: &ConnectionsByCallee) -> Result<(), String> {
+    fn check_balance_by(&self, edge: &Edge, kept: &ConnectionsByCallee) -> Result<(), ConfigError> {
         let Some(policy) = &edge.balance_by else { return Ok(()) };
         let autoscale = self.services.get(&edge.to).and_then(|spec| spec.autoscale.as_ref());
         let reason = if edge.balancer.algorithm != Default::default() {
@@ -365,18 +361,18 @@ impl Service {
         } else {
             return policy.validate(Decision::Balance);
         };
-        Err(reason.into())
+        Err(ConfigError::new("", reason))
     }
 
     fn check_policies(&self, path: &str, edge: &Edge) -> Result<(), ConfigError> {
         if let Some(delay) = &edge.delay {
-            delay.validate().or_else(|reason| refuse(format!("{path}.delay"), reason))?;
+            delay.validate().map_err(|error| error.within(&format!("{path}.delay")))?;
         }
         if edge.policies.len() > 30 {
             return refuse(format!("{path}.policies"), "at most 30");
         }
         for (i, layer) in edge.policies.iter().enumerate() {
-            layer.validate().or_else(|reason| refuse(format!("{path}.policies[{i}]"), reason))?;
+            layer.validate().map_err(|error| error.within(&format!("{path}.policies[{i}]")))?;
         }
         let balancer = &edge.balancer;
         let ejects = balancer.outliers.is_some() || balancer.outlier_detection.is_some();
@@ -386,7 +382,7 @@ impl Service {
         failures.idempotent |=
             is_proxy && !edge.policies.iter().any(|layer| matches!(layer, Layer::Hedge(_)));
         let rules = failures.validate_for_calls(&edge.policies, balancer.breaker.is_some(), ejects);
-        rules.or_else(|(field, reason)| refuse(format!("{path}.failures.{field}"), reason))
+        rules.map_err(|error| error.within(&format!("{path}.failures")))
     }
 }
 
@@ -397,14 +393,14 @@ fn check_cores(path: &str, cores: Option<Cores>) -> Result<(), ConfigError> {
     if let Some(quota) = cores.and_then(|cores| cores.quota)
         && !(quota.is_finite() && quota >= 0.001)
     {
-        return refuse(format!("{path}.cores"), format!("quota: at least 0.001 cores, found {quota}"));
+        return refuse(format!("{path}.cores.quota"), format!("at least 0.001 cores, found {quota}"));
     }
     Ok(())
 }
 
 fn check_pauses(path: &str, pauses: &Pauses) -> Result<(), ConfigError> {
-    pauses.interval.validate().or_else(|reason| refuse(format!("{path}.interval"), reason))?;
-    pauses.duration.validate().or_else(|reason| refuse(format!("{path}.duration"), reason))?;
+    pauses.interval.validate().map_err(|error| error.within(&format!("{path}.interval")))?;
+    pauses.duration.validate().map_err(|error| error.within(&format!("{path}.duration")))?;
     let (Some(every), Some(lasts)) = (pauses.interval.mean(), pauses.duration.mean()) else { return Ok(()) };
     if every.saturating_add(lasts) < MIN_PAUSE_CYCLE {
         let reason = format!(

@@ -42,7 +42,7 @@ pub(in crate::services) fn check_platform(
 }
 
 fn check_autoscale(spec: &ServiceSpec, autoscale: &Autoscale) -> Result<(), ConfigError> {
-    autoscale.validate().or_else(|(field, reason)| refuse(format!("autoscale.{field}"), reason))?;
+    autoscale.validate().map_err(|error| error.within("autoscale"))?;
     if spec.instances > autoscale.max {
         return refuse("instances", format!("at most autoscale.max ({})", autoscale.max));
     }
@@ -67,7 +67,7 @@ fn check_lifecycle(spec: &ServiceSpec) -> Result<(), ConfigError> {
         ("startup", &spec.startup, true),
     ] {
         let Some(probe) = probe else { continue };
-        probe.validate(stops).or_else(|(field, reason)| refuse(format!("{name}.{field}"), reason))?;
+        probe.validate(stops).map_err(|error| error.within(name))?;
         if let Check::Route(route) = &probe.check {
             check_route(&format!("{name}.check"), spec, route)?;
         }
@@ -76,7 +76,7 @@ fn check_lifecycle(spec: &ServiceSpec) -> Result<(), ConfigError> {
         check_route("init", spec, route)?;
     }
     if let Some(lifecycle) = &spec.lifecycle {
-        lifecycle.start.validate().or_else(|reason| refuse("lifecycle.start", reason))?;
+        lifecycle.start.validate().map_err(|error| error.within("lifecycle.start"))?;
     }
     if let Some(warm_up) = spec.warm_up {
         if warm_up.duration.0 == 0 {

@@ -44,7 +44,7 @@ impl Service {
             let at = format!("{path}[{i}]");
             match step {
                 Step::Work(time) | Step::Wait(time) | Step::Io(time) => {
-                    time.validate().or_else(|reason| refuse(&at, reason))?
+                    time.validate().map_err(|error| error.within(&at))?
                 }
                 Step::OneOf(_)
                 | Step::Repeat { .. }
@@ -63,7 +63,9 @@ impl Service {
                 }
                 Step::Call(edge) => self.check_edge(&at, edge, false, &spec.connections)?,
                 Step::Publish(edge) => self.check_edge(&at, edge, true, &spec.connections)?,
-                Step::All { calls, .. } if calls.is_empty() => return refuse(at, "All: calls: at least one"),
+                Step::All { calls, .. } if calls.is_empty() => {
+                    return refuse(format!("{at}.All.calls"), "at least one");
+                }
                 Step::Spread { copies, .. } if !(1..=COPIES_MAX).contains(copies) => {
                     return refuse(format!("{at}.copies"), format!("1 to {COPIES_MAX}, found {copies}"));
                 }
@@ -100,7 +102,7 @@ impl Service {
                 }
                 Step::Maybe(_, inner) => self.check_steps(spec, &format!("{at}[1]"), inner)?,
                 Step::Cached { cache, on_miss, .. } => {
-                    cache.validate().or_else(|reason| refuse(format!("{at}.cache"), reason))?;
+                    cache.validate().map_err(|error| error.within(&format!("{at}.cache")))?;
                     self.check_steps(spec, &format!("{at}.on_miss"), on_miss)?;
                 }
                 Step::Apply { .. } | Step::Undo { .. } | Step::Outbox(_) | Step::Lease { .. } => {
@@ -134,10 +136,10 @@ pub(in crate::services) fn check_resources(path: &str, spec: &ServiceSpec) -> Re
 fn check_control(spec: &ServiceSpec, at: &str, step: &Step) -> Result<(), ConfigError> {
     match step {
         Step::OneOf(choices) => {
-            validate_weights(choices).or_else(|reason| refuse(at, format!("OneOf: {reason}")))
+            validate_weights(choices).map_err(|error| error.within(&format!("{at}.OneOf")))
         }
         Step::Repeat { times, .. } => {
-            times.validate().or_else(|reason| refuse(format!("{at}.times"), reason))?;
+            times.validate().map_err(|error| error.within(&format!("{at}.times")))?;
             check_rounds(&format!("{at}.times"), 1.0, std::slice::from_ref(step))
         }
         Step::ForKeys { keys: 0, .. } => refuse(format!("{at}.keys"), "at least 1"),
@@ -149,16 +151,18 @@ fn check_control(spec: &ServiceSpec, at: &str, step: &Step) -> Result<(), Config
         }
         Step::Crash { .. } if spec.autoscale.is_some() && !spec.has_kubelet() => refuse(
             at,
-            "Crash: only a kubelet restarts the instances of an autoscaled service; add `lifecycle: ()`",
+            "only a kubelet restarts the instances of an autoscaled service after `Crash`; add `lifecycle: ()`",
         ),
-        Step::Parallel(branches) if branches.is_empty() => refuse(at, "Parallel: at least one branch"),
+        Step::Parallel(branches) if branches.is_empty() => {
+            refuse(format!("{at}.Parallel"), "at least one branch")
+        }
         Step::Hold { pool, .. } if !spec.pools.contains_key(pool) => {
             refuse(format!("{at}.pool"), unknown("pool", pool, spec.pools.keys(), "(size: 10)"))
         }
         Step::Lock { name, .. } if !spec.locks.contains_key(name) => {
             refuse(format!("{at}.name"), unknown("lock", name, spec.locks.keys(), "()"))
         }
-        Step::Saga(stages) if stages.is_empty() => refuse(at, "Saga: at least one stage"),
+        Step::Saga(stages) if stages.is_empty() => refuse(format!("{at}.Saga"), "at least one stage"),
         Step::Saga(stages) => {
             match stages.iter().position(|stage| !(1..=ATTEMPTS_MAX).contains(&stage.attempts)) {
                 Some(i) => refuse(

@@ -13,6 +13,7 @@ use crate::policy::custom::inputs::{
 };
 use crate::policy::custom::interface;
 use crate::policy::custom::settings::CustomPolicy;
+use crate::types::config_error::ConfigError;
 use crate::types::nearest::nearest;
 
 /// Most assignments in a block, and most names in each map.
@@ -65,7 +66,7 @@ fn signatures(decision: Decision) -> [Signature; 2] {
 }
 
 impl Program {
-    pub(crate) fn compile(settings: &CustomPolicy, decision: Decision) -> Result<Program, String> {
+    pub(crate) fn compile(settings: &CustomPolicy, decision: Decision) -> Result<Program, ConfigError> {
         let [of_decide, of_observe] = signatures(decision);
         let reserved = [of_decide.inputs, of_decide.outputs, of_observe.inputs].concat();
         let mut names = Vec::new();
@@ -74,17 +75,22 @@ impl Program {
             [("params", &settings.params), ("state", &settings.state), ("peer_state", &settings.peer_state)]
         {
             if map.len() > ITEMS_MAX {
-                return Err(format!("{field}: at most {ITEMS_MAX} names, found {}", map.len()));
+                return Err(ConfigError::new(
+                    field,
+                    format!("at most {ITEMS_MAX} names, found {}", map.len()),
+                ));
             }
             for (name, number) in map {
                 if !is_name(name) {
-                    return Err(format!(
-                        "{field}: \"{name}\" is no name; use letters, digits and _, and no keyword"
+                    return Err(ConfigError::new(
+                        field,
+                        format!("\"{name}\" is no name; use letters, digits and _, and no keyword"),
                     ));
                 }
                 if reserved.contains(&name.as_str()) || names.contains(name) {
-                    return Err(format!(
-                        "{field}: the name \"{name}\" already has a meaning here; choose another"
+                    return Err(ConfigError::new(
+                        field,
+                        format!("the name \"{name}\" already has a meaning here; choose another"),
                     ));
                 }
                 names.push(name.clone());
@@ -94,7 +100,10 @@ impl Program {
         let state = settings.params.len()..settings.params.len() + settings.state.len();
         let decide = Block::compile(&settings.decide, &of_decide, &names, state.start)?;
         if decide.outputs[0].is_none() {
-            return Err(format!("decide: add an assignment `{} = …`", of_decide.outputs[0]));
+            return Err(ConfigError::new(
+                "decide",
+                format!("add an assignment `{} = …`", of_decide.outputs[0]),
+            ));
         }
         let observe = Block::compile(&settings.observe, &of_observe, &names, state.start)?;
         initial.resize(decide.names.len().max(observe.names.len()), 0.0);
@@ -113,10 +122,13 @@ impl Block {
         signature: &Signature,
         declared: &[String],
         params: usize,
-    ) -> Result<Block, String> {
+    ) -> Result<Block, ConfigError> {
         let Signature { field, inputs, outputs } = *signature;
         if texts.len() > ITEMS_MAX {
-            return Err(format!("{field}: at most {ITEMS_MAX} assignments, found {}", texts.len()));
+            return Err(ConfigError::new(
+                field,
+                format!("at most {ITEMS_MAX} assignments, found {}", texts.len()),
+            ));
         }
         let mut names: Vec<String> =
             declared.iter().cloned().chain(inputs.iter().map(|name| (*name).into())).collect();
@@ -125,7 +137,7 @@ impl Block {
         for (index, text) in texts.iter().enumerate() {
             lines.push(
                 Assignment::compile(text, &mut names)
-                    .map_err(|reason| format!("{field}[{index}]: {reason}"))?,
+                    .map_err(|error| error.within(&format!("{field}[{index}]")))?,
             );
         }
         for (index, line) in lines.iter().enumerate() {
@@ -134,8 +146,9 @@ impl Block {
                 continue;
             }
             if line.target < first_local {
-                return Err(format!(
-                    "{field}[{index}]: \"{name}\" is an input or a parameter, which cannot change"
+                return Err(ConfigError::new(
+                    format!("{field}[{index}]"),
+                    format!("\"{name}\" is an input or a parameter, which cannot change"),
                 ));
             }
             if lines.iter().all(|other| !other.reads.contains(&line.target)) {
@@ -146,7 +159,10 @@ impl Block {
                 let advice = meant.map_or("to keep it, declare it in `state`".into(), |own| {
                     format!("did you mean \"{own}\"?")
                 });
-                return Err(format!("{field}[{index}]: nothing reads \"{name}\"; {advice}"));
+                return Err(ConfigError::new(
+                    format!("{field}[{index}]"),
+                    format!("nothing reads \"{name}\"; {advice}"),
+                ));
             }
         }
         let slot =
@@ -193,13 +209,13 @@ impl Block {
 
 impl Assignment {
     /// Adds its target to `names`, if that is new.
-    fn compile(text: &str, names: &mut Vec<String>) -> Result<Assignment, String> {
+    fn compile(text: &str, names: &mut Vec<String>) -> Result<Assignment, ConfigError> {
         let parts = text.split_once('=').map(|(name, expression)| (name.trim(), expression.trim()));
         let Some((name, expression)) = parts.filter(|(name, rest)| is_name(name) && !rest.starts_with('='))
         else {
-            return Err("expected an assignment, such as `count = count + 1`".into());
+            return Err(ConfigError::new("", "expected an assignment, such as `count = count + 1`"));
         };
-        let (term, reads) = translate(expression, names)?;
+        let (term, reads) = translate(expression, names).map_err(|reason| ConfigError::new("", reason))?;
         let target = names.iter().position(|known| known == name).unwrap_or(names.len());
         if target == names.len() {
             names.push(name.into());
