@@ -99,7 +99,7 @@ impl Check for Curious {
     const NAME: &'static str = "Curious";
     const SUMMARY: &'static str = "clients ask enough questions";
     fn validate(&self) -> Result<(), String> {
-        if self.least > 0 { Ok(()) } else { Err("least: 0 questions are always enough".into()) }
+        if self.least > 0 { Ok(()) } else { Err("0 questions are always enough".into()) }
     }
     fn judge(&self, run: &Finished<'_>) -> DetailedVerdict {
         let asked = run.metrics["questions"];
@@ -253,7 +253,7 @@ fn errors_in_a_check_have_a_place_and_the_nearest_name() {
     for (check, offset, parts) in [
         ("Curious(leest: 2)", 8, ["unknown field `leest`", "checks[0].Curious.leest"]),
         ("Curious(least: true)", 15, ["a whole number", "checks[0].Curious.least"]),
-        ("Curious(least: 0)", 15, ["0 questions are always enough", "checks[0]"]),
+        ("Curious(least: 0)", 0, ["0 questions are always enough", "checks[0]"]),
         ("Curios(least: 2)", 0, ["did you mean `Curious`?", "`Linearizable`"]),
         ("Curious", 0, ["missing field `least`", "checks[0]"]),
         ("Linearisable", 0, ["did you mean `Linearizable`?", "`Silent`"]),

@@ -141,6 +141,20 @@ fn every_picture_is_well_formed_and_no_label_lies_on_another() {
     assert!(complaints.is_empty(), "\n{}", complaints.join("\n"));
 }
 
+#[test]
+fn the_ids_of_a_page_are_unique() {
+    for (case, record) in cases() {
+        let findings = crate::made::findings(case);
+        let run = Run { findings: &findings, ..Run::of(&record) };
+        let page = reports::pages::run::run_page(&run, &run_pictures(&run));
+        let mut ids = std::collections::BTreeSet::new();
+        for (id, _) in page.split(" id=\"").skip(1).filter_map(|rest| rest.split_once('"')) {
+            assert!(ids.insert(id), "{case}: two elements have the id {id}");
+        }
+        assert!(case == "nothing" || ids.iter().any(|id| id.ends_with("-narrow-title")), "{case}: {ids:?}");
+    }
+}
+
 /// Covers both a small and a large cluster.
 #[test]
 fn a_timeline_shows_who_is_cut_off() {

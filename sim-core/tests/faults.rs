@@ -349,8 +349,8 @@ fn a_plan_that_makes_no_sense_is_refused_with_its_place() {
     refuse(line(Target::Cause, Fault::Pause), "faults[0].target", "On(");
     refuse(line(Target::Zone("z".into()), Fault::Pause), "faults[0].target", "no zone");
     refuse(line(Target::Clients, Fault::Pause), "faults[0].target", "clients have no");
-    refuse(line(Target::One, Fault::ClockDrift { ppm: f64::NAN }), "faults[0].fault", "ppm");
-    refuse(line(Target::One, Fault::SlowDisk { factor: 0.5 }), "faults[0].fault", "1 or more");
+    refuse(line(Target::One, Fault::ClockDrift { ppm: f64::NAN }), "faults[0].fault.ppm", "found NaN");
+    refuse(line(Target::One, Fault::SlowDisk { factor: 0.5 }), "faults[0].fault.factor", "1 or more");
 }
 
 #[test]

@@ -70,7 +70,7 @@ pub fn extent(candidates: &[Candidate], seeds: &Range<u64>) -> (u64, Vec<String>
 /// Names the report of a study. Standard output stays the same whichever folder has it.
 pub fn announce_report(folder: Option<&Path>) {
     if let Some(folder) = folder {
-        say!("squall: the charts are in {}", folder.join(reports::pages::atomic_write::PAGE).display());
+        say!("squall: the charts are in {}", folder.join(reports::pages::folder::PAGE).display());
     }
 }
 

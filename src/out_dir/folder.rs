@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use reports::pages::atomic_write::PAGE;
+use reports::pages::folder::PAGE;
 use scenarios::campaigns::folder::Folder;
 use scenarios::format::capsule::CAPSULE;
 use scenarios::format::validated::ValidScenario;

@@ -3,7 +3,7 @@
 use std::fmt::{self, Display};
 use std::path::Path;
 
-use reports::pages::atomic_write::PAGE;
+use reports::pages::folder::PAGE;
 use scenarios::campaigns::Candidate;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::replay::command;

@@ -83,6 +83,8 @@ pub struct Quantity {
     pub kind: Kind,
     pub unit: Unit,
     pub scope: Scope,
+    /// Whether the metric covers only one entry point of a service graph.
+    pub is_of_entry_point: bool,
 }
 
 /// The part of a run that a metric covers, where that matters to its readers.
@@ -99,11 +101,15 @@ pub enum Scope {
 
 impl Quantity {
     pub(crate) const fn new(kind: Kind, unit: Unit) -> Quantity {
-        Quantity { kind, unit, scope: Scope::Run }
+        Quantity { kind, unit, scope: Scope::Run, is_of_entry_point: false }
     }
 
     pub(crate) const fn within(self, scope: Scope) -> Quantity {
         Quantity { scope, ..self }
+    }
+
+    pub(crate) const fn of_entry_point(self) -> Quantity {
+        Quantity { is_of_entry_point: true, ..self }
     }
 
     /// Returns `None` if the metric is no duration.

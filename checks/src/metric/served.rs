@@ -21,16 +21,16 @@ pub(super) const METRICS: &[Declared] = &[
         "full_availability",
         "share of operations with a reply that is not degraded, in `compare`, `sweep` and `capacity`",
     ),
-    FULL.more("full_availability_of_<entry point>", "`full_availability` of one entry point"),
+    FULL.of_entry_point().more("full_availability_of_<entry point>", "`full_availability` of one entry point"),
     WAIT.less(
         "wait_ms_p50",
         "median time of all operations, timeouts included, but at least that of the replies; in `compare`, `sweep` and `capacity`",
     ),
     WAIT.less("wait_ms_p90", "like `wait_ms_p50`, for the 90th percentile"),
     WAIT.less("wait_ms_p99", "like `wait_ms_p50`, for the 99th percentile"),
-    WAIT.less("wait_of_<entry point>_p50", "`wait_ms_p50` of one entry point"),
-    WAIT.less("wait_of_<entry point>_p90", "`wait_ms_p90` of one entry point"),
-    WAIT.less("wait_of_<entry point>_p99", "`wait_ms_p99` of one entry point"),
+    WAIT.of_entry_point().less("wait_of_<entry point>_p50", "`wait_ms_p50` of one entry point"),
+    WAIT.of_entry_point().less("wait_of_<entry point>_p90", "`wait_ms_p90` of one entry point"),
+    WAIT.of_entry_point().less("wait_of_<entry point>_p99", "`wait_ms_p99` of one entry point"),
 ];
 
 /// The percentiles of the waits that a study stores.

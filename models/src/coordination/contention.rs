@@ -110,9 +110,7 @@ impl Model for Contention {
                 "must be at least 2: one node for the row and one writer",
             ));
         }
-        sim_core::policy::retry::RetryConfig { attempts: 1, backoff: self.backoff, budget: None }
-            .validate()
-            .map_err(|error| error.within("backoff"))
+        self.backoff.validate().map_err(|error| error.within("backoff"))
     }
 
     fn offers(&self, _: &Call) -> bool {

@@ -170,7 +170,7 @@ impl Check for MajorityServes {
     const SAFETY: bool = false;
 
     fn validate(&self) -> Result<(), String> {
-        if self.within == SimDuration::ZERO { Err("within: must be above 0".into()) } else { Ok(()) }
+        if self.within == SimDuration::ZERO { Err("`within` must be above 0".into()) } else { Ok(()) }
     }
 
     fn judge(&self, run: &Finished<'_>) -> DetailedVerdict {

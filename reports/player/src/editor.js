@@ -133,7 +133,14 @@ export class Editor {
     if (!file) return;
     const bytes = new Uint8Array(await file.arrayBuffer());
     const encoding = { '255,254': 'utf-16le', '254,255': 'utf-16be' }[bytes.subarray(0, 2)] ?? 'utf-8';
-    [find('text').value, find('seed').value, find('file').value] = [new TextDecoder(encoding).decode(bytes), '', ''];
+    find('file').value = '';
+    try {
+      find('text').value = new TextDecoder(encoding, { fatal: true }).decode(bytes);
+    } catch {
+      this.live.complain(new Error(`${file.name} is not valid ${encoding.toUpperCase()}; save it as UTF-8`));
+      return;
+    }
+    find('seed').value = '';
     const { world } = this.live;
     const { made } = world;
     world.made = [];

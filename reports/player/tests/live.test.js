@@ -170,6 +170,18 @@ test('a file is opened and runs', async () => {
   await player.end();
 });
 
+test('a file in another encoding is refused, and the text stays', async () => {
+  const player = await live(report('solo/restart'));
+  const file = join(folder, 'latin.ron');
+  writeFileSync(file, Buffer.from('// caf\u00e9', 'latin1'));
+  await player.page.click('#p-edit');
+  const before = await player.page.inputValue('#p-text');
+  await player.page.setInputFiles('#p-file', file);
+  await player.page.getByText('latin.ron is not valid UTF-8; save it as UTF-8').waitFor();
+  assert.equal(await player.page.inputValue('#p-text'), before);
+  await player.end();
+});
+
 test('a server that crashes at an event is shown as down', async () => {
   const player = await live(`${report('raft/leader-crash')}#t=2.9s&node=n1`);
   await player.page.emulateMedia({ reducedMotion: 'reduce' });

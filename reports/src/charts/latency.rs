@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use checks::metric::availability::in_flight::outcomes;
 use sim_core::records::Record;
+use sim_core::types::number::counted;
 
 use crate::data::Run;
 use crate::draw::axis::Axis;
@@ -16,7 +17,7 @@ use crate::draw::heading::{heading, run_name};
 use crate::draw::labels::LabelLayout;
 use crate::draw::number::{duration, whole};
 use crate::draw::style::{GRID, INK, LABEL, MARGIN, MUTED, PAPER, SERIES, SLIDE_WIDTH, SMALL};
-use crate::draw::text::{count, fit};
+use crate::draw::text::fit;
 
 /// Percentiles shown in the table.
 const PERCENTILES: [(f64, &str); 4] = [(0.5, "p50"), (0.9, "p90"), (0.99, "p99"), (0.999, "p99.9")];
@@ -205,7 +206,7 @@ fn subtitle(record: &Record, all: &Series) -> String {
         format!(" · {} failed and {} unknown left out", whole(failed), whole(unknown))
     };
     let summary = if summary.is_empty() { String::new() } else { format!(" · {}", summary.join(", ")) };
-    format!("{} that ended ok{summary}{left_out}", count(ok, "operation"))
+    format!("{} that ended ok{summary}{left_out}", counted(ok, "operation"))
 }
 
 #[cfg(test)]

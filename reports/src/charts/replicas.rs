@@ -7,11 +7,11 @@ use std::collections::BTreeMap;
 
 use sim_core::Measure;
 use sim_core::records::Record;
+use sim_core::types::number::counted;
 
 use crate::charts::frames::time_series::{ChartOptions, Line, highest, over_time};
 use crate::data::Run;
 use crate::draw::number::whole;
-use crate::draw::text::count;
 
 /// Draws the number of stale objects on each replica. Returns `None` if replicas were not sampled.
 #[must_use]
@@ -23,7 +23,7 @@ pub fn replica_lag(run: &Run<'_>) -> Option<String> {
         0.0 => "in the end all replicas are alike".to_string(),
         max => format!("in the end still {}", whole(max as u64)),
     };
-    let max = count(highest.greatest() as u64, "object");
+    let max = counted(highest.greatest() as u64, "object");
     let story = format!("{} is behind another replica on up to {max}; {end}", highest.name);
     let words = ChartOptions {
         picture: "replicas",

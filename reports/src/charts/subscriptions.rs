@@ -1,12 +1,12 @@
 //! Charts each subscription of a topic, a log or a task queue over time: its lag, and the time from publish to done.
 
 use checks::metric::messaging::progress::{Progress, percentile, subscriptions};
+use sim_core::types::number::counted;
 
 use crate::charts::frames::time_series::{ChartOptions, Line, highest, over_time};
 use crate::data::Run;
 use crate::data::lanes::end_ns;
 use crate::draw::number::{duration, instant, whole};
-use crate::draw::text::count;
 
 /// Number of intervals into which the chart of the time from publish to done divides a run.
 const BINS: u64 = 120;
@@ -23,7 +23,7 @@ pub fn lag(run: &Run<'_>) -> Option<String> {
     let lines: Vec<Line> = subscriptions(run.record).into_iter().map(line).collect();
     let worst = highest(&lines).filter(|line| line.greatest() > 0.0)?;
     let (at, max) = worst.points.iter().find(|(_, lag)| *lag == worst.greatest())?;
-    let (max, at) = (count(*max as u64, "message"), instant(*at, end_ns(run.record)));
+    let (max, at) = (counted(*max as u64, "message"), instant(*at, end_ns(run.record)));
     let story = format!("{} is {max} behind at {at}", worst.name);
     let axis = "unfinished messages";
     let options =

@@ -5,6 +5,7 @@
 
 use checks::metric::availability::in_flight::outcomes;
 use sim_core::records::Record;
+use sim_core::types::number::counted;
 
 use crate::charts::frames::fault_strip::FaultStrip;
 use crate::data::Run;
@@ -16,7 +17,6 @@ use crate::draw::chart::{Chart, Stroke};
 use crate::draw::heading::{heading, run_name};
 use crate::draw::number::{short, whole};
 use crate::draw::style::{Color, LABEL, MARGIN, MUTED, OutcomeKind};
-use crate::draw::text::count;
 
 /// X coordinate at which the time axis starts.
 const LEFT: f64 = 156.0;
@@ -135,7 +135,7 @@ fn subtitle(record: &Record, end: u64) -> String {
     let rate = short(ok as f64 * 1e9 / end as f64);
     format!(
         "{} in {}: {} ok ({rate}/s), {} failed, {} unknown · counted every {}, by their ends",
-        count(total_operations, "operation"),
+        counted(total_operations, "operation"),
         crate::draw::number::duration(end as f64),
         whole(ok),
         whole(failed),

@@ -6,6 +6,7 @@
 use checks::metric::availability::in_flight::outcomes;
 use sim_core::faults::FaultKind;
 use sim_core::records::terminology::Roles;
+use sim_core::types::number::counted;
 
 use crate::charts::frames::fault_strip::{FaultStrip, IsolatedNodes, fault_end_ns, isolated_nodes};
 use crate::charts::frames::lanes::{LanePainter, isolated_swatch, paused_swatch, role_key};
@@ -19,7 +20,7 @@ use crate::draw::chart::Chart;
 use crate::draw::heading::{LegendEntry, draw_legend, heading, run_name};
 use crate::draw::number::whole;
 use crate::draw::style::{CUT_OFF, LABEL, LANE_BG, MARGIN, MUTED, SMALL, UNDER_FAULT};
-use crate::draw::text::{count, fit, fit_node};
+use crate::draw::text::{fit, fit_node};
 
 /// Maximum cluster size at which every node gets a lane.
 const LANES_MAX: usize = 25;
@@ -238,24 +239,24 @@ fn summary(run: &Run<'_>, lanes: &Lanes, roles: &Roles) -> String {
     let asked = record.history.entries.len() as u64;
     let mut parts = vec![format!(
         "{}, {}",
-        count(lanes.lanes.len() as u64, "node"),
+        counted(lanes.lanes.len() as u64, "node"),
         crate::draw::number::duration(end_ns(run.record) as f64)
     )];
     if lanes.roles.iter().any(|role| roles.class_of(role).leads()) {
         let won = lanes.elections_won(roles).len() as u64;
-        parts.push(format!("{} won", count(won, "election")));
+        parts.push(format!("{} won", counted(won, "election")));
     }
     parts.push(if record.faults.is_empty() {
         "no faults".into()
     } else {
-        count(record.faults.len() as u64, "fault")
+        counted(record.faults.len() as u64, "fault")
     });
     parts.push(if asked == 0 {
         "no operations".into()
     } else {
         format!(
             "{}: {} ok, {} failed, {} unknown",
-            count(asked, "operation"),
+            counted(asked, "operation"),
             whole(ok),
             whole(failed),
             whole(unknown)

@@ -1,6 +1,8 @@
 //! Charts Probabilistically Bounded Staleness (PBS): the fraction of probe reads that see a write, against the time
 //! from the write's completion to the read's start (Bailis et al., VLDB'12, figure 6).
 
+use sim_core::types::number::counted;
+
 use crate::data::Run;
 use crate::draw::axis::Axis;
 use crate::draw::canvas::{Canvas, Paint, Rect};
@@ -8,7 +10,6 @@ use crate::draw::chart::{Chart, Stroke};
 use crate::draw::heading::{heading, run_name};
 use crate::draw::number::duration;
 use crate::draw::style::{MARGIN, PAPER, SERIES, SMALL};
-use crate::draw::text::count;
 
 /// Percentiles labeled on the curve.
 const PERCENTILES: [(f64, &str); 3] = [(0.9, "90%"), (0.99, "99%"), (0.999, "99.9%")];
@@ -38,7 +39,7 @@ pub fn visibility(run: &Run<'_>) -> Option<String> {
         .collect();
     let story = format!(
         "{}, each begun as its write was acknowledged · {:.1}% would see it at once, {}",
-        count(late.len() as u64, "measuring read"),
+        counted(late.len() as u64, "measuring read"),
         share_at_once * 100.0,
         labels.join(", ")
     );
@@ -46,8 +47,7 @@ pub fn visibility(run: &Run<'_>) -> Option<String> {
     let top = heading(&mut canvas, "visibility", &run_name(run.record), &story) + 12.0;
     let rect = Rect::new(104.0, top, canvas.width() - 104.0 - MARGIN - 14.0, 330.0);
     let end = quantile(0.9995).max(1e3) * 1.05;
-    let mut x = Axis::time(end as u64, 8);
-    x.title = x.title.replace("simulated time", "time from a write's end to a read's begin");
+    let x = Axis::titled_time(end as u64, 8, "time from a write's end to a read's begin");
     let chart = Chart { rect, x, y: Axis::nines(late.len(), "share of reads that would see the write") };
     chart.grid(&mut canvas);
     let (color, dash) = SERIES[0];

@@ -40,11 +40,12 @@ macro_rules! shape {
 
 impl Canvas {
     /// Creates an empty canvas. `name` prefixes all element IDs, so that several SVGs can share an HTML page.
-    /// Non-alphanumeric characters in `name` become dashes.
+    /// Non-alphanumeric characters in `name` become dashes. A page has each chart in two widths, so the narrow one's IDs differ.
     #[must_use]
     pub fn new(name: &str, width: f64) -> Canvas {
         let safe = |c: char| if c.is_ascii_alphanumeric() { c } else { '-' };
-        let name = name.chars().map(safe).collect();
+        let suffix = if width <= SLIDE_WIDTH { "-narrow" } else { "" };
+        let name = name.chars().map(safe).chain(suffix.chars()).collect();
         Canvas { name, width, body: Markup::default(), hatches: Vec::new() }
     }
 

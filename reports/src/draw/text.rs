@@ -3,8 +3,6 @@
 //! Widths come from DejaVu Sans, which is wider than most common fonts, so text that fits here fits elsewhere. There is
 //! no shaping, kerning or hyphenation.
 
-pub use sim_core::types::number::counted as count;
-
 /// Advance widths of the printable ASCII characters in thousandths of the font size, regular weight.
 const WIDTHS: [u16; 95] = [
     318, 401, 460, 838, 636, 950, 780, 275, 390, 390, 500, 838, 318, 361, 318, 337, 636, 636, 636, 636, 636,

@@ -2,9 +2,9 @@
 //! commit.
 
 use maud::{Markup, html};
+use sim_core::types::number::counted;
 
 use crate::draw::number::whole as grouped;
-use crate::draw::text::count;
 use crate::pages::run::{page, table};
 
 /// Aggregated results of simulation jobs on a compute cluster.
@@ -43,7 +43,7 @@ pub fn fleet_page(fleet: &Fleet) -> String {
     let runs: u64 = fleet.days.iter().map(|(_, runs, _)| runs).sum();
     let (class, found) = match fleet.failures.len() as u64 {
         0 => ("pass", "no failure".to_string()),
-        causes => ("fail", count(causes, "cause") + " of failure"),
+        causes => ("fail", counted(causes, "cause") + " of failure"),
     };
     let title = "Fleet";
     let days =
@@ -54,7 +54,7 @@ pub fn fleet_page(fleet: &Fleet) -> String {
     let head = ["commit", "jobs", "runs", "causes of failure"];
     let body = html! {
         h1 { (title) }
-        p class={ "verdict " (class) } { (grouped(runs)) " runs on " (count(fleet.days.len() as u64, "day")) ": " (found) "." }
+        p class={ "verdict " (class) } { (grouped(runs)) " runs on " (counted(fleet.days.len() as u64, "day")) ": " (found) "." }
         @for failure in &fleet.failures { (failure_section(failure)) }
         (table("Runs a day", &["day", "runs", "failed"], &days.collect::<Vec<_>>(), &[1, 2]))
         (table("Commits", &head, &commits.collect::<Vec<_>>(), &[1, 2, 3]))
@@ -68,7 +68,7 @@ fn failure_section(failure: &FleetFailure) -> Markup {
             h2 { (failure.cause) }
             p { (failure.detail) }
             p {
-                (count(failure.runs, "run")) ". " a href=(failure.player) { "Step through the fastest" }
+                (counted(failure.runs, "run")) ". " a href=(failure.player) { "Step through the fastest" }
                 ", of " (grouped(failure.events)) " events, or replay it: " code { (failure.replay) }
             }
             p.aside {

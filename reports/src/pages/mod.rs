@@ -1,8 +1,8 @@
 //! HTML pages, and the functions that write them to a folder.
 
-pub mod atomic_write;
 #[cfg(feature = "pictures")]
 pub mod fleet;
+pub mod folder;
 pub mod player;
 #[cfg(feature = "pictures")]
 pub mod run;

@@ -11,6 +11,7 @@ use checks::verdict::{Verdict, Witness};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use sim_core::observers::recording::NODES_MAX;
 use sim_core::records::Record;
+use sim_core::types::number::counted;
 
 pub use crate::charts::run_charts::Picture;
 use crate::charts::run_charts::run_pictures;
@@ -23,7 +24,7 @@ use crate::data::{Distributions, Doubts, Run};
 use crate::draw::heading::run_name;
 use crate::draw::markup;
 use crate::draw::number::{duration, instant, metric, unit_of, whole as grouped};
-use crate::draw::text::{count, split_camel_case};
+use crate::draw::text::split_camel_case;
 
 /// The report's style sheet. It follows the reader's light or dark preference, and prints on white.
 const STYLE: &str = include_str!("page.css");
@@ -89,16 +90,16 @@ pub(crate) fn exploration_page(
     folded: &[&str],
 ) -> String {
     let scenario = if input.scenario.is_empty() { "unnamed scenario" } else { &input.scenario };
-    let title = format!("{scenario} · {}", count(input.seeds.len() as u64, "seed"));
+    let title = format!("{scenario} · {}", counted(input.seeds.len() as u64, "seed"));
     let failed = input.failures.len() as u64;
     let (class, text) = match (failed, input.seeds.is_empty()) {
         (_, true) => ("unknown", "No runs.".to_string()),
         (0, false) if !doubts.has_checks => ("unknown", "No checks were run.".to_string()),
         (0, false) if doubts.undecided > 0 => {
-            ("unknown", format!("No verdict in {}.", count(doubts.undecided, "run")))
+            ("unknown", format!("No verdict in {}.", counted(doubts.undecided, "run")))
         }
         (0, false) => ("pass", "Every check passed on every seed.".to_string()),
-        _ => ("fail", format!("{}.", count(failed, "failure"))),
+        _ => ("fail", format!("{}.", counted(failed, "failure"))),
     };
     let rows: Vec<Vec<String>> = input
         .failures
@@ -161,7 +162,9 @@ pub(crate) fn figures<'a>(pictures: impl IntoIterator<Item = &'a Picture>, narro
 
 /// Embeds a chart and its larger-text variant for narrow screens. Both are finished SVG from a canvas.
 fn figure(wide: &str, narrow: Option<&str>) -> Markup {
-    let Some(narrow) = narrow else { return html! { figure { (PreEscaped(wide)) } } };
+    let Some(narrow) = narrow.filter(|narrow| *narrow != wide) else {
+        return html! { figure { (PreEscaped(wide)) } };
+    };
     html! { figure { div.wide { (PreEscaped(wide)) } div.narrow { (PreEscaped(narrow)) } } }
 }
 
@@ -203,7 +206,7 @@ fn conclusion(run: &Run<'_>) -> String {
             Some(violation) => format!("Violated: {}.", violation.property),
             None => "Violated.".into(),
         },
-        "pass" => format!("Passed: {}.", count(run.findings.len() as u64, "check")),
+        "pass" => format!("Passed: {}.", counted(run.findings.len() as u64, "check")),
         _ if run.findings.is_empty() => "No checks were run.".into(),
         _ => "Undecided: a check was inconclusive.".into(),
     }

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use maud::html;
 
-use crate::pages::atomic_write::{PAGE, ReportError, make_folder, write_file};
+use crate::pages::folder::{PAGE, ReportError, make_folder, write_file};
 use crate::pages::run::{Picture, figures, page, replay_command, table};
 pub use crate::pages::table::Table;
 

@@ -10,7 +10,7 @@ use crate::charts::{RUN_PLOTS, WITNESS_PLOTS};
 use crate::data::Run;
 use crate::data::violation_context::ViolationContext;
 use crate::draw::paint::to_dark_theme;
-use crate::pages::atomic_write::{PAGE, ReportError, make_folder, remove_stale, write_file};
+use crate::pages::folder::{PAGE, ReportError, make_folder, remove_stale, write_file};
 use crate::pages::player::Player;
 use crate::pages::run::{Picture, page_with_player, run_page};
 use crate::pages::write_studies::is_study_chart;

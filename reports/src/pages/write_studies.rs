@@ -2,6 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+use sim_core::types::number::counted;
+
 use crate::charts::gossip::infection::infection;
 use crate::charts::studies::capacity::capacity;
 use crate::charts::studies::courses::courses;
@@ -23,8 +25,7 @@ use crate::data::validation::ValidationReport;
 use crate::data::{Distributions, Doubts};
 use crate::draw::paint::to_dark_theme;
 use crate::draw::sheets::{Paging, numbered, overview};
-use crate::draw::text::count;
-use crate::pages::atomic_write::{PAGE, ReportError, make_folder, remove_stale, write_file};
+use crate::pages::folder::{PAGE, ReportError, make_folder, remove_stale, write_file};
 use crate::pages::run::{Picture, exploration_page};
 use crate::pages::study::{CampaignReport, campaign_page, write_campaign};
 use crate::pages::table::Table;
@@ -154,7 +155,7 @@ pub fn write_comparison(
     let mut charts = vec![
         Chart::of_curves(over_settings),
         Chart {
-            narrow: input.phases.as_ref().map(phases::narrow),
+            narrow: input.phases.as_ref().map(slide),
             ..Chart::new("phases", input.phases.iter().flat_map(phases::sheets).collect())
         },
         Chart::new("effect", effect::sheets(input, Paging::Slides)),
@@ -168,7 +169,7 @@ pub fn write_comparison(
     );
     let Written { pictures, narrow, paths } = write_charts(charts, folder)?;
     let study = CampaignReport {
-        title: format!("{} · {} · {}", input.title, count(input.worlds, "run"), input.origin),
+        title: format!("{} · {} · {}", input.title, counted(input.worlds, "run"), input.origin),
         words: input.conclusions.clone(),
         replay: input.replay.clone(),
         pictures,
@@ -216,7 +217,7 @@ pub fn write_sweep(
     let Written { pictures, paths, .. } = write_charts(charts, folder)?;
     let mut study = CampaignReport {
         narrow: Vec::new(),
-        title: format!("{} · {}", input.title, count(input.points.len() as u64, "point")),
+        title: format!("{} · {}", input.title, counted(input.points.len() as u64, "point")),
         words: input.conclusions.clone(),
         replay: String::new(),
         pictures,

@@ -15,7 +15,7 @@ use crate::syntax::error::{Mention, ParseError, kind_of};
 use crate::syntax::tree::{Kind, Name, Node, SourceSpan};
 
 /// Deserializes a value of type `T` from a syntax tree.
-pub fn read<T: DeserializeOwned>(root: &Node) -> Result<T, ParseError> {
+pub fn read_at<T: DeserializeOwned>(root: &Node) -> Result<T, ParseError> {
     T::deserialize(NodeDeserializer { node: root, name_consumed: false })
 }
 

@@ -14,7 +14,7 @@ pub(crate) const MEAN: &str = "mean";
 /// Reads a node, if its shape is that of a distribution.
 pub(crate) fn read(node: &Node, shape: Shape) -> Option<Distribution> {
     let is_distribution = shape.description()?.is_same(&Distribution::SHAPE.description()?);
-    is_distribution.then(|| de::read::<Option<Distribution>>(node).ok().flatten())?
+    is_distribution.then(|| de::read_at::<Option<Distribution>>(node).ok().flatten())?
 }
 
 /// Returns the distribution whose mean `path` names, unless the mean is one of its fields.
@@ -30,7 +30,7 @@ pub(super) fn with_mean_at(root: &Node, shape: Shape, path: &mut [Segment]) -> O
 
 /// Scales a distribution to the mean in `value`.
 pub(super) fn scaled(distribution: &Distribution, value: &Node) -> Result<Node, ParseError> {
-    let wanted: SimDuration = de::read(value).map_err(|problem| problem.at(value.span))?;
+    let wanted: SimDuration = de::read_at(value).map_err(|problem| problem.at(value.span))?;
     let scaled = match (distribution, distribution.mean()) {
         (Distribution::Fixed(_), _) => Distribution::Fixed(wanted),
         (_, Some(mean)) if mean > SimDuration::ZERO => distribution.times(wanted.0 as f64 / mean.0 as f64),

@@ -29,7 +29,7 @@ pub(crate) mod variants;
 pub mod write;
 
 pub(crate) use aliases::without_aliases;
-pub use de::{raise, read as read_at, read_by, read_variant, tree_of, variant_name};
+pub use de::{raise, read_at, read_by, read_variant, tree_of, variant_name};
 pub use diagnostic::Diagnostic;
 pub use error::{ParseError, kind_of, lowercase_words, nearest};
 pub(crate) use notation::is_data;
@@ -46,7 +46,7 @@ use sim_core::types::describe::Shape;
 
 /// Deserializes a value from a syntax node. Returns `None` on any error.
 pub fn read_node<T: DeserializeOwned>(node: &Node) -> Option<T> {
-    de::read(node).ok()
+    de::read_at(node).ok()
 }
 
 /// A syntax tree with its overrides applied and its aliases replaced by standard names, ready to be deserialized.
@@ -211,7 +211,7 @@ impl Document {
     }
 
     pub fn read<T: DeserializeOwned>(&self) -> Result<T, Box<Diagnostic>> {
-        de::read(&self.root).map_err(|problem| {
+        de::read_at(&self.root).map_err(|problem| {
             let shape_at = |path: &mut [_]| aliases::standardize_segments(path, Some(&self.root), self.shape);
             let mut path = problem.segments();
             let shape = shape_at(&mut path);

@@ -16,7 +16,7 @@ const TEXTS_TESTED_MAX: usize = 8;
 /// Serializes `value` without the fields that have their default value. `write` must serialize the full value as RON.
 pub(crate) fn brief<T: DeserializeOwned + PartialEq>(value: &T, write: impl Fn(&T) -> String) -> String {
     let whole = write(value);
-    let is_same = |tree: &Node| de::read::<T>(tree).is_ok_and(|read| read == *value);
+    let is_same = |tree: &Node| de::read_at::<T>(tree).is_ok_and(|read| read == *value);
     let Some(mut root) = tree(&whole).filter(is_same) else { return whole };
     // Each test reads the whole tree, so test many fields at once where they are likely to pass.
     let (likely, others): (Vec<_>, Vec<_>) = field_paths(&root).into_iter().partition(|field| {
@@ -31,7 +31,7 @@ pub(crate) fn brief<T: DeserializeOwned + PartialEq>(value: &T, write: impl Fn(&
         // Writing the value once shows the first item's default, which the other items nearly always share.
         if texts.len() > TEXTS_TESTED_MAX {
             let taken = remove(&mut root, field, first);
-            let read = de::read::<T>(&root);
+            let read = de::read_at::<T>(&root);
             restore(&mut root, field, taken);
             let Ok(read) = read else { continue };
             let default = || {
@@ -45,7 +45,7 @@ pub(crate) fn brief<T: DeserializeOwned + PartialEq>(value: &T, write: impl Fn(&
         for text in texts {
             let alike = members.iter().filter(|(_, own)| *own == text);
             let taken = Vec::from_iter(alike.filter_map(|(items, _)| remove(&mut root, field, items)));
-            let read = de::read::<T>(&root);
+            let read = de::read_at::<T>(&root);
             if read.as_ref().is_ok_and(|read| read == value) {
                 break;
             }

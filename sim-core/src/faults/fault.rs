@@ -338,7 +338,7 @@ impl Fault {
             }
             Fault::Partition { shape: PartitionShape::Groups(groups), .. } => {
                 if groups.len() < 2 {
-                    return Err(ConfigError::new("Groups", "a partition needs at least two"));
+                    return Err(ConfigError::new("shape.Groups", "a partition needs at least two groups"));
                 }
                 let mut named: Vec<&String> = Vec::new();
                 for name in groups.iter().flatten() {
@@ -346,7 +346,7 @@ impl Fault {
                         return Err(ConfigError::new("", unknown_name_error("node", name, &names.nodes)));
                     }
                     if named.contains(&name) {
-                        return Err(ConfigError::new("Groups", format!("{name} is in two groups")));
+                        return Err(ConfigError::new("shape.Groups", format!("{name} is in two groups")));
                     }
                     named.push(name);
                 }

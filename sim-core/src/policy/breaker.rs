@@ -75,9 +75,9 @@ pub enum TripCondition {
     },
 }
 
-/// State of a breaker.
+/// BreakerState of a breaker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum State {
+pub enum BreakerState {
     /// All calls pass.
     Closed,
     /// No call passes.
@@ -98,7 +98,7 @@ pub enum State {
 #[derive(Clone, Debug)]
 pub struct Breaker {
     rules: Rules,
-    state: State,
+    state: BreakerState,
     in_a_row: u32,
     window: SlidingWindow,
     /// Time of the last change of state.
@@ -284,7 +284,7 @@ impl Breaker {
     fn with_rules(rules: Rules) -> Breaker {
         Breaker {
             rules,
-            state: State::Closed,
+            state: BreakerState::Closed,
             in_a_row: 0,
             window: SlidingWindow::default(),
             since: Time::ZERO,
@@ -294,15 +294,15 @@ impl Breaker {
 
     /// Returns the current state. An open breaker becomes half-open only when a call arrives.
     #[must_use]
-    pub fn state(&self) -> State {
+    pub fn state(&self) -> BreakerState {
         self.state
     }
 
     /// Returns the state that a call arriving at `now` would find.
     #[must_use]
-    pub fn state_at(&self, now: Time) -> State {
+    pub fn state_at(&self, now: Time) -> BreakerState {
         match self.state {
-            State::Open { until } if now >= until => State::HalfOpen { sent: 0, ok: 0 },
+            BreakerState::Open { until } if now >= until => BreakerState::HalfOpen { sent: 0, ok: 0 },
             state => state,
         }
     }
@@ -315,23 +315,23 @@ impl Breaker {
     #[must_use]
     pub fn would_admit(&self, now: Time) -> bool {
         match self.state_at(now) {
-            State::Closed => true,
-            State::Open { .. } => false,
-            State::HalfOpen { sent, .. } => sent < self.rules.probes,
+            BreakerState::Closed => true,
+            BreakerState::Open { .. } => false,
+            BreakerState::HalfOpen { sent, .. } => sent < self.rules.probes,
         }
     }
 
     /// Returns true if the call is admitted. A half-open breaker counts the call as a probe.
     pub fn admit(&mut self, now: Time) -> bool {
-        if let State::Open { until } = self.state
+        if let BreakerState::Open { until } = self.state
             && now >= until
         {
-            (self.state, self.since) = (State::HalfOpen { sent: 0, ok: 0 }, now);
+            (self.state, self.since) = (BreakerState::HalfOpen { sent: 0, ok: 0 }, now);
         }
         match &mut self.state {
-            State::Closed => true,
-            State::Open { .. } => false,
-            State::HalfOpen { sent, .. } => {
+            BreakerState::Closed => true,
+            BreakerState::Open { .. } => false,
+            BreakerState::HalfOpen { sent, .. } => {
                 let passes = *sent < self.rules.probes;
                 *sent += u32::from(passes);
                 passes
@@ -342,7 +342,7 @@ impl Breaker {
     /// Frees the probe slot of a call that was admitted at `began` and then abandoned. Such a call never reports an
     /// outcome.
     pub fn forget(&mut self, began: Time) {
-        if let State::HalfOpen { sent, .. } = &mut self.state
+        if let BreakerState::HalfOpen { sent, .. } = &mut self.state
             && (began >= self.since || self.rules.counts_late_replies)
         {
             *sent = sent.saturating_sub(1);
@@ -358,8 +358,8 @@ impl Breaker {
         let slow = took > rules.slower;
         let opens = match &mut self.state {
             // Ignore a late reply to a call sent before the breaker opened.
-            State::Open { .. } => return,
-            State::HalfOpen { ok: good, .. } => {
+            BreakerState::Open { .. } => return,
+            BreakerState::HalfOpen { ok: good, .. } => {
                 *good += u32::from(ok);
                 if rules.in_a_row.is_some() {
                     if ok && *good < rules.probes { None } else { Some(!ok) }
@@ -368,7 +368,7 @@ impl Breaker {
                     self.exceeds_threshold(rules.min_calls.min(rules.probes))
                 }
             }
-            State::Closed => {
+            BreakerState::Closed => {
                 self.in_a_row = if ok { 0 } else { self.in_a_row + 1 };
                 if let Some(limit) = rules.in_a_row {
                     (self.in_a_row >= limit).then_some(true)
@@ -385,7 +385,8 @@ impl Breaker {
             let in_a_row = rules.in_a_row.map(|_| CallCounts { calls: failed, failed, slow: 0 });
             self.opened_by = in_a_row.or(Some(self.window.sum));
         }
-        self.state = if opens { State::Open { until: now + rules.open_for } } else { State::Closed };
+        self.state =
+            if opens { BreakerState::Open { until: now + rules.open_for } } else { BreakerState::Closed };
         (self.since, self.in_a_row, self.window) = (now, 0, SlidingWindow::default());
     }
 
@@ -402,7 +403,7 @@ impl Breaker {
 
 #[cfg(test)]
 mod tests {
-    use super::{Breaker, BreakerConfig, State, TripCondition};
+    use super::{Breaker, BreakerConfig, BreakerState, TripCondition};
     use crate::policy::resilience4j::Resilience4j;
     use crate::types::time::{SimDuration, Time};
     use crate::types::units::Ratio;
@@ -425,9 +426,9 @@ mod tests {
                     breaker.ended(step != '-', took, now);
                 }
                 match breaker.state() {
-                    State::Closed => 'c',
-                    State::Open { .. } => 'o',
-                    State::HalfOpen { .. } => 'h',
+                    BreakerState::Closed => 'c',
+                    BreakerState::Open { .. } => 'o',
+                    BreakerState::HalfOpen { .. } => 'h',
                 }
             })
             .collect();
@@ -493,9 +494,9 @@ mod tests {
         breaker.ended(true, SimDuration::ms(1150), at(1250));
         breaker.ended(false, SimDuration::ms(1150), at(1250));
         breaker.forget(at(100));
-        assert_eq!(breaker.state(), State::HalfOpen { sent: 1, ok: 0 });
+        assert_eq!(breaker.state(), BreakerState::HalfOpen { sent: 1, ok: 0 });
         breaker.ended(true, SimDuration::ms(60), at(1260));
-        assert_eq!(breaker.state(), State::Closed);
+        assert_eq!(breaker.state(), BreakerState::Closed);
     }
 
     #[test]
@@ -546,9 +547,9 @@ mod tests {
                 end => breaker.ended(end == "+", ms(took), now),
             }
             let letter = match breaker.state() {
-                State::Closed => "c",
-                State::Open { .. } => "o",
-                State::HalfOpen { .. } => "h",
+                BreakerState::Closed => "c",
+                BreakerState::Open { .. } => "o",
+                BreakerState::HalfOpen { .. } => "h",
             };
             assert_eq!(letter, state, "{line}");
             lines += 1;

@@ -110,7 +110,7 @@ impl LimitConfig {
             Rule::Gradient { smoothing, .. } => ("smoothing", smoothing, 0.001..=1.0),
             Rule::Vegas { alpha, beta } if alpha >= beta || !beta.is_finite() => {
                 return Err(ConfigError::new(
-                    "beta",
+                    "rule.beta",
                     format!("{beta} must be a finite number above alpha ({alpha})"),
                 ));
             }
@@ -119,7 +119,8 @@ impl LimitConfig {
         if range.contains(&value) {
             Ok(())
         } else {
-            Err(ConfigError::new(name, format!("{value} is out of range {}..{}", range.start(), range.end())))
+            Err(ConfigError::new(name, format!("{value} is out of range {}..{}", range.start(), range.end()))
+                .within("rule"))
         }
     }
 }

@@ -7,8 +7,8 @@ use std::time::UNIX_EPOCH;
 
 use anyhow::Context;
 use bugs::findings::{Cause, RunFindings};
-use reports::pages::atomic_write::PAGE;
 use reports::pages::fleet::{Fleet, FleetFailure, fleet_page};
+use reports::pages::folder::PAGE;
 use scenarios::campaigns::manifest::RUN_MANIFEST;
 use scenarios::runner::failure::FailureId;
 use scenarios::runner::replay::command;

@@ -14,7 +14,7 @@ use std::sync::{Arc, mpsc};
 use anyhow::Context as _;
 use clap::{Args, ValueHint};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-use reports::pages::atomic_write::PAGE;
+use reports::pages::folder::PAGE;
 use reports::pages::player::EngineLocation;
 use reports::pages::player::source::engine_script;
 use scenarios::format::validated::ValidScenario;

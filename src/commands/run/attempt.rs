@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use anyhow::Context as _;
-use reports::pages::atomic_write::PAGE;
+use reports::pages::folder::PAGE;
 use scenarios::format::library;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::{Outcome, RunOptions, run};

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use clap::{Args, ValueHint};
 use output::{Kind, Target};
-use reports::pages::atomic_write::PAGE;
+use reports::pages::folder::PAGE;
 use scenarios::campaigns::folder::Folder;
 use scenarios::format::escape::file_argument;
 use scenarios::format::validated::ValidScenario;

@@ -11,7 +11,7 @@ use clap::ValueEnum as _;
 use models::interface::external;
 use output::{Kind, Target};
 use programs::checks::slow_start;
-use reports::pages::atomic_write::PAGE;
+use reports::pages::folder::PAGE;
 use scenarios::campaigns::folder::Folder;
 use scenarios::campaigns::log::RUNS;
 use scenarios::campaigns::seeds::{SeedShard, Seeds};

@@ -73,7 +73,6 @@ const SESSION_ANOMALIES: &str = "session_anomalies";
 
 /// Names of the metrics that the audit adds to a candidate's results.
 pub(super) mod audited {
-    pub(in crate::advise) const PREFIX: &str = "audit_";
     pub(in crate::advise) const SERVED: &str = "audit_availability";
     pub(in crate::advise) const READS: &str = "audit_read_ms_p99";
     pub(in crate::advise) const WRITES: &str = "audit_write_ms_p99";
@@ -86,6 +85,9 @@ pub(super) mod audited {
     pub(in crate::advise) const LOST: &str = "audit_lost_writes";
     pub(in crate::advise) const STRETCH: &str = "audit_recovery_point_ms";
     pub(in crate::advise) const UNREAD_KEYS: &str = "audit_unread_keys";
+    /// The metrics that the run with final reads measures.
+    pub(in crate::advise) const OF_FINAL_READS: [&str; 7] =
+        [OPERATIONS, CONSISTENCY, OUTAGE, MISSING_FAULTS, LOST, STRETCH, UNREAD_KEYS];
 }
 
 impl MetricNames {

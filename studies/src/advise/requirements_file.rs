@@ -211,7 +211,6 @@ fn zones<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::E
     names.map_err(raise)
 }
 
-/// The path of an invalid field, and the reason.
 fn fail(path: &str, reason: String) -> Result<(), ConfigError> {
     Err(ConfigError::new(path, reason))
 }

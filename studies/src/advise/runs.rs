@@ -94,9 +94,12 @@ impl Runner<'_, '_> {
         for (key, mut reading) in readings {
             let Some(mut summary) = worlds.get(key).cloned() else { continue };
             self.extend_outage(candidate, &mut reading, audited::OUTAGE);
-            summary
-                .metrics
-                .extend(reading.metrics.into_iter().filter(|(name, _)| name.starts_with(audited::PREFIX)));
+            summary.metrics.extend(
+                reading
+                    .metrics
+                    .into_iter()
+                    .filter(|(name, _)| audited::OF_FINAL_READS.contains(&name.as_ref())),
+            );
             (summary.panic, summary.limit) =
                 (summary.panic.take().or(reading.panic), summary.limit.take().or(reading.limit));
             worlds.add(vec![(key, summary)]);

@@ -61,9 +61,9 @@ fn bound_of(loss: &Loss, total: f64, gates: &[Gate]) -> Option<(f64, String)> {
         return Some((gate.allowance(baseline), format!(">=-{}", gate.slack())));
     }
     let of_totals = || {
-        gates.iter().filter(|gate| {
-            metric::family(&gate.metric).is_some_and(|(family, _)| !family.contains("<entry point>"))
-        })
+        gates
+            .iter()
+            .filter(|gate| metric::quantity(&gate.metric).is_some_and(|quantity| !quantity.is_of_entry_point))
     };
     let counts_replies = of_totals().filter_map(|gate| metric::kind(&gate.metric)).any(Kind::counts_replies);
     let rewards_failures =

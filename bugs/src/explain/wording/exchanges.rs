@@ -2,9 +2,10 @@
 
 use checks::findings::Kind;
 use sim_core::SimDuration;
+use sim_core::types::number::counted;
 
 use super::Sentence;
-use super::phrases::{at, call, counted, from_each, if_lost, kinds, names, outcome, quoted, replies, titled};
+use super::phrases::{at, call, from_each, if_lost, kinds, names, outcome, quoted, replies, titled};
 use super::reports::remark;
 use crate::explain::case::Case;
 use crate::explain::findings::{Exchange, Pass, Served};
@@ -115,7 +116,7 @@ fn served(run: &Index<'_>, served: &Served<'_>) -> Sentence {
     }
     if !omitted.is_empty() {
         sentence.text +=
-            &format!("; {} of kind {} omitted", counted(omitted.len(), "message"), kinds(&omitted));
+            &format!("; {} of kind {} omitted", counted(omitted.len() as u64, "message"), kinds(&omitted));
     }
     sentence.citing(&Vec::from_iter(served.relay.iter().flat_map(|relay| [relay.request, relay.reply])))
 }

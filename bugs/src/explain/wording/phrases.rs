@@ -9,7 +9,7 @@ use scenarios::format::escape::visible;
 use sim_core::env::network::DropReason;
 use sim_core::observers::recording::Field;
 use sim_core::records::ProcessEvent;
-use sim_core::types::number::{duration, whole};
+use sim_core::types::number::{counted, duration, whole};
 use sim_core::{Call, SimDuration, Time, Value};
 
 use crate::explain::case::Case;
@@ -121,10 +121,6 @@ pub fn times(count: usize) -> String {
         2 => "twice".into(),
         _ => format!("{} times", whole(count as u64)),
     }
-}
-
-pub fn counted(count: usize, noun: &str) -> String {
-    sim_core::types::number::counted(count as u64, noun)
 }
 
 /// Returns `at 1.000 s`, or `12 times from 1.000 s to 2.000 s`.
@@ -315,12 +311,12 @@ pub fn share(case: &Case<'_>, count: usize, noun: &str) -> String {
     let examined = case.witnesses.len();
     let all = case.subject.operations.len();
     if examined != all {
-        format!("{count} of {examined} sampled from the {}", counted(all, noun))
+        format!("{count} of {examined} sampled from the {}", counted(all as u64, noun))
     } else if count != all {
-        format!("{count} of the {}", counted(all, noun))
+        format!("{count} of the {}", counted(all as u64, noun))
     } else if all == 1 {
         format!("the only {noun}")
     } else {
-        format!("all {}", counted(all, noun))
+        format!("all {}", counted(all as u64, noun))
     }
 }

@@ -2,11 +2,12 @@
 
 use checks::findings::{self, Kind};
 use models::interface::exchanges::Logged;
+use sim_core::types::number::counted;
 
 use super::Sentence;
 use super::phrases::{
-    at, call, counted, during, gap, glossed, goes_down, if_lost, names, noted, on, outcome, replies, they,
-    titled, trigger,
+    at, call, during, gap, glossed, goes_down, if_lost, names, noted, on, outcome, replies, they, titled,
+    trigger,
 };
 use crate::explain::case::Case;
 use crate::explain::findings::Report;
@@ -20,7 +21,8 @@ pub fn word(case: &Case<'_>, finding: &Report<'_>) -> Sentence {
             let mut sentence = fault(run, *injection, *line);
             let count = run.series(*injection).len();
             if *counts_series && count > 1 {
-                sentence.text += &format!("; this fault is injected {} in all", counted(count, "time"));
+                sentence.text +=
+                    &format!("; this fault is injected {} in all", counted(count as u64, "time"));
             }
             sentence
         }

@@ -11,8 +11,8 @@ use crate::metric::descriptor::Declared;
 use crate::metric::unfinished::Outlook;
 use crate::metric::{Metrics, latency};
 
-const AVAILABILITY: Quantity = Quantity::new(Kind::Availability, Unit::Share);
-const LATENCY: Quantity = Quantity::new(Kind::Latency, Unit::Milliseconds(Unended::AtAge));
+const AVAILABILITY: Quantity = Quantity::new(Kind::Availability, Unit::Share).of_entry_point();
+const LATENCY: Quantity = Quantity::new(Kind::Latency, Unit::Milliseconds(Unended::AtAge)).of_entry_point();
 
 pub(crate) const METRICS: &[Declared] = &[
     AVAILABILITY.more("availability_of_<entry point>", "availability of one entry point of a service graph"),

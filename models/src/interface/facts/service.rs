@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 use sim_core::env::fingerprint::content_hash;
-use sim_core::policy::breaker::State as BreakerState;
+use sim_core::policy::breaker::BreakerState;
 use sim_core::policy::{Layer, Stack};
 use sim_core::{Peer, Time};
 

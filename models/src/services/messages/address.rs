@@ -3,9 +3,9 @@
 use std::num::NonZeroU8;
 
 use sim_core::Peer;
+use sim_core::policy::Outcome;
 
 use super::{DbCall, Message};
-use crate::services::policy::Outcome;
 
 /// The lowest port of a proxy. Its messages carry a port in place of the index of an edge, which is below it.
 pub(in crate::services) const FIRST_PROXY_PORT: u16 = 0x8000;

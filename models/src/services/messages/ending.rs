@@ -1,8 +1,7 @@
 //! The end of an attempt as its caller sees it: the outcome, and the kind of failure.
 
 use sim_core::FailureKind;
-
-use crate::services::policy::Outcome;
+use sim_core::policy::Outcome;
 
 /// The end of an attempt.
 #[derive(Clone, Copy, Debug)]

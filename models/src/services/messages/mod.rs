@@ -9,11 +9,11 @@ pub(crate) mod vocabulary;
 use std::fmt::{self, Debug, Formatter};
 use std::hash::{Hash, Hasher};
 
+use sim_core::policy::{Outcome, Token};
 use sim_core::records::debug_format::humanize;
 use sim_core::types::number::trimmed;
 use sim_core::{Context, PayloadItem, Peer, SimDuration, Value};
 
-use crate::services::policy::{Outcome, Token};
 use address::{Port, ReturnAddress};
 use envelope::Envelope;
 use store::{DbMessage, DbTimer};

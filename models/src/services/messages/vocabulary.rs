@@ -162,7 +162,7 @@ marks! {
 #[cfg(test)]
 mod tests {
     use super::{GRAPH_VOCABULARY, WORDS};
-    use crate::services::policy::Outcome;
+    use sim_core::policy::Outcome;
 
     #[test]
     fn every_mark_in_the_sources_is_listed() {

@@ -1,13 +1,13 @@
 //! Passes the events of kept connections to a node's pools, or to the role that accepts them.
 
 use sim_core::Peer;
+use sim_core::policy::{Outcome, Token};
 
 use super::{Role, ServiceNode};
 use crate::services::messages::address::{FIRST_PROXY_PORT, Port};
 use crate::services::messages::ending::Ending;
 use crate::services::messages::{Ctx, DbCall, HEADER_BYTES, Message};
 use crate::services::plan::{Part, Plan};
-use crate::services::policy::{Outcome, Token};
 use crate::services::runtime::caller::OutgoingAttempt;
 use crate::services::runtime::caller::pool::Env;
 use crate::services::runtime::listener::Listener;

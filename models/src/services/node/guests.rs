@@ -1,12 +1,12 @@
 //! Connects a node's guests, which are the brokers and clients of topics, to its process, its calls and its server.
 
+use sim_core::policy::{Outcome, PolicyAction};
 use sim_core::{Peer, SimDuration};
 
 use super::{Role, ServiceNode};
 use crate::services::messages::ending::Ending;
 use crate::services::messages::{Baggage, Ctx, Message};
 use crate::services::plan::{Part, Plan};
-use crate::services::policy::{Outcome, PolicyAction};
 use crate::services::runtime::broker::host::{Env, Host};
 use crate::services::runtime::caller::OutgoingAttempt;
 use crate::services::runtime::server::lifecycle::ProcessState;

@@ -2,13 +2,13 @@
 
 use std::hint::cold_path;
 
+use sim_core::policy::{Outcome, Token};
 use sim_core::{Peer, Time};
 
 use super::{Role, ServiceNode};
 use crate::services::messages::ending::Ending;
 use crate::services::messages::{Baggage, Ctx, DbCall, Message, Tie};
 use crate::services::plan::{Part, PartKind, Plan};
-use crate::services::policy::{Outcome, Token};
 use crate::services::runtime::server::Server;
 use crate::services::runtime::server::job::NewJob;
 use crate::services::settings::store::is_read;

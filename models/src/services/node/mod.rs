@@ -20,13 +20,13 @@ use std::sync::Arc;
 
 use sim_core::nodes::hooks::NodeHooks;
 use sim_core::nodes::{Connections, Tcp, Transit, UserNodes};
+use sim_core::policy::{Outcome, PolicyAction};
 use sim_core::{Node, PayloadItem, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time};
 
 use crate::services::messages::store::DbTimer;
 use crate::services::messages::vocabulary::WORDS;
 use crate::services::messages::{Baggage, Ctx, Message};
 use crate::services::plan::{NodePlan, Part, PartKind, Plan, Program};
-use crate::services::policy::{Outcome, PolicyAction};
 use crate::services::runtime::caller::{Caller, OutgoingAttempt};
 use crate::services::runtime::database::Database;
 use crate::services::runtime::database::embedded::DbContext;

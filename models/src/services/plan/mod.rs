@@ -20,11 +20,11 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use indexmap::IndexSet;
 use sim_core::nodes::UserLocation;
+use sim_core::policy::Layer;
 use sim_core::{Peer, SimDuration};
 
 use crate::kit::hash::unit;
 use crate::services::messages::Route;
-use crate::services::policy::Layer;
 use crate::services::settings::platform::manager_name;
 use crate::services::settings::{Edge, Service, ServiceSpec, TopicSpec};
 use audit::Audit;

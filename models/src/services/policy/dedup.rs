@@ -4,9 +4,8 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use serde::{Deserialize, Serialize};
+use sim_core::policy::Outcome;
 use sim_core::{Describe, SimDuration, Time};
-
-use super::Outcome;
 
 /// Deduplication settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::num::NonZeroU8;
 
+use sim_core::policy::Outcome;
 use sim_core::{Peer, SimDuration, Time};
 
 use super::timers::{Timers, Wake};
 use crate::services::messages::address::{Port, Socket};
 use crate::services::messages::{Ctx, Message};
-use crate::services::policy::Outcome;
 
 /// Largest share by which a connection's maximum age is longer or shorter (gRFC A9).
 const AGE_JITTER: f64 = 0.1;

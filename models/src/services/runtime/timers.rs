@@ -4,11 +4,11 @@
 use std::cmp::Ordering;
 
 use sim_core::collections::nearly_sorted::NearlySorted;
+use sim_core::policy::Token;
 use sim_core::{Peer, Time};
 
 use super::platform::kubelet::KubeletEvent;
 use crate::services::messages::address::Port;
-use crate::services::policy::Token;
 
 /// A timer of a service-graph node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -213,7 +213,7 @@ mod tests {
     use sim_core::Time;
 
     use super::{Timers, Wake};
-    use crate::services::policy::Token;
+    use sim_core::policy::Token;
 
     proptest::proptest! {
         /// Compares with a sorted list that is searched after every step.

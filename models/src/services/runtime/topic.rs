@@ -8,6 +8,7 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use sim_core::policy::Outcome;
 use sim_core::{Rng, SimDuration, Time};
 
 use super::caller::Caller;
@@ -16,7 +17,6 @@ use crate::messaging::redelivery::{AfterFailure, Failures};
 use crate::services::messages::{Baggage, Ctx};
 use crate::services::plan::audit::Audit;
 use crate::services::plan::broker::state::TopicState;
-use crate::services::policy::Outcome;
 use crate::services::settings::price::DAY;
 use crate::services::settings::{Subscription, TopicSpec};
 

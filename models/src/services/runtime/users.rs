@@ -5,6 +5,7 @@
 
 use std::hint::cold_path;
 
+use sim_core::policy::Outcome;
 use sim_core::records::history::DEGRADED;
 use sim_core::{Call, Reason, Reply, Request, RequestId, Time, TraceSpan, Value};
 
@@ -12,7 +13,6 @@ use super::caller::Caller;
 use super::metrics::RequestMetrics;
 use crate::services::messages::{Baggage, Ctx};
 use crate::services::plan::{Part, Plan};
-use crate::services::policy::Outcome;
 
 /// The state of a user node: its pending requests and request metrics.
 #[derive(Default)]

@@ -2,9 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 use sim_core::ConfigError;
+use sim_core::policy::breaker::BreakerConfig;
 use sim_core::{Describe, Ratio, SimDuration};
-
-use crate::services::policy::BreakerConfig;
 
 /// Load balancer settings.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
@@ -380,20 +379,29 @@ mod tests {
     #[test]
     fn nonsense_is_refused_with_its_field() {
         for (text, field) in [
-            ("(choose: BestOf(0))", "algorithm"),
-            ("(choose: ConsistentHash(points: 0))", "algorithm"),
-            ("(choose: ConsistentHash(points: 1000000000))", "algorithm"),
-            ("(choose: ConsistentHash(points: 10, bound: Some(-5.0)))", "algorithm"),
-            ("(choose: ConsistentHash(points: 10, bound: Some(0.1)))", "algorithm"),
-            ("(outliers: Some((failures: 0, eject_for: \"1s\", at_most: 0.5)))", "outliers"),
-            ("(outliers: Some((failures: 1, eject_for: \"0s\", at_most: 0.5)))", "outliers"),
-            ("(outliers: Some((failures: 1, eject_for: \"1s\", at_most: 0)))", "outliers"),
+            ("(choose: BestOf(0))", "algorithm.BestOf"),
+            ("(choose: ConsistentHash(points: 0))", "algorithm.virtual_nodes"),
+            ("(choose: ConsistentHash(points: 1000000000))", "algorithm.virtual_nodes"),
+            ("(choose: ConsistentHash(points: 10, bound: Some(-5.0)))", "algorithm.bound"),
+            ("(choose: ConsistentHash(points: 10, bound: Some(0.1)))", "algorithm.bound"),
+            (
+                "(outliers: Some((failures: 0, eject_for: \"1s\", at_most: 0.5)))",
+                "outliers.consecutive_failures",
+            ),
+            (
+                "(outliers: Some((failures: 1, eject_for: \"0s\", at_most: 0.5)))",
+                "outliers.base_ejection_time",
+            ),
+            ("(outliers: Some((failures: 1, eject_for: \"1s\", at_most: 0)))", "outliers.max_share"),
             ("(outlier_detection: Some((base_ejection_time: \"10min\")))", "outlier_detection"),
             (
                 "(outlier_detection: Some(()), outliers: Some((failures: 1, eject_for: \"1s\", at_most: 0.5)))",
                 "outlier_detection",
             ),
-            ("(health: Some((every: \"1ns\", timeout: \"1ns\", down_after: 1, up_after: 1)))", "health"),
+            (
+                "(health: Some((every: \"1ns\", timeout: \"1ns\", down_after: 1, up_after: 1)))",
+                "health.interval",
+            ),
             ("(health: Some((every: \"1s\", timeout: \"5s\", down_after: 1, up_after: 1)))", "health"),
             ("(health: Some((every: \"1s\", timeout: \"1s\", down_after: 0, up_after: 1)))", "health"),
         ] {

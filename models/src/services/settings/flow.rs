@@ -101,7 +101,10 @@ impl Times {
             Times::Geometric { mean } => in_range("mean", 1, *mean),
             Times::Weighted(counts) => {
                 validate_weights(counts)?;
-                counts.iter().try_for_each(|(_, count)| in_range("counts", 0, f64::from(*count)))
+                let mut counts = counts.iter().enumerate();
+                counts.try_for_each(|(i, (_, count))| {
+                    in_range(&format!("Weighted[{i}][1]"), 0, f64::from(*count))
+                })
             }
         }
     }
@@ -127,7 +130,7 @@ pub(crate) fn pick<T>(weighted: &[(f64, T)], unit: f64) -> &T {
 
 pub(super) fn validate_weights<T>(weighted: &[(f64, T)]) -> Result<(), ConfigError> {
     if let Some((weight, _)) = weighted.iter().find(|(weight, _)| !(0.0..=1e18).contains(weight)) {
-        return Err(ConfigError::new("weights", format!("0 to 1e18, found {weight}")));
+        return Err(ConfigError::new("", format!("a weight is from 0 to 1e18, found {weight}")));
     }
     if total(weighted) > 0.0 {
         Ok(())

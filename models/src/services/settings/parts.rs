@@ -1,12 +1,12 @@
 //! Collects the calls, the custom policies and the warnings of all parts of a graph.
 
+use sim_core::policy::Layer;
 use sim_core::policy::custom::decision::Decision;
 use sim_core::policy::custom::settings::CustomPolicy;
 
 use super::platform::manager_name;
 use super::{Edge, Service, Step};
 use crate::interface::capabilities::Parts;
-use crate::services::policy::Layer;
 
 impl Parts for Service {
     fn managed_by(&self, group: &str) -> Option<&str> {

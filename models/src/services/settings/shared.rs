@@ -2,10 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 use sim_core::Describe;
+use sim_core::policy::Layer;
 use sim_core::policy::stack::shared::SharedKind;
 
 use super::{Edge, Service};
-use crate::services::policy::Layer;
 
 /// Names of a call's policies. Those with one name and equal settings exist once in each calling instance.
 /// An override of an edge, such as `web->api=[…]`, names the policies that it writes.

@@ -2,6 +2,7 @@
 
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
+use sim_core::policy::Layer;
 use sim_core::policy::custom::settings::CustomPolicy;
 use sim_core::{Describe, Distribution, FailureRules, Ratio, SimDuration};
 
@@ -10,7 +11,6 @@ use super::flow::{SagaStage, Times};
 use super::proxies::Envoy;
 use super::resources::LockMode;
 use super::shared::Shared;
-use crate::services::policy::Layer;
 use crate::services::policy::cache::CacheConfig;
 
 /// The steps of each method of a service, by method name.

@@ -1,13 +1,13 @@
 //! Settings of periodic jobs and distributed locks, and the validation of the steps that use stores and effects.
 
 use serde::{Deserialize, Serialize};
+use sim_core::policy::Layer;
 use sim_core::{ConfigError, Describe, Ratio, SimDuration};
 
 use super::flow::yes;
 use super::validation::steps::check_rounds;
 use super::validation::{MIN_INTERVAL, refuse};
 use super::{Edge, Service, ServiceSpec, Step, one};
-use crate::services::policy::Layer;
 
 /// Maximum number of items in one run of a periodic job.
 const BATCH_MAX: u32 = 100_000;

@@ -145,7 +145,7 @@ impl Filler<'_> {
     ) -> Result<Vec<(String, String)>, ConfigError> {
         let render = |(name, source): (&String, &String)| {
             let text = template::render_setting(source, &self.variables, self.outside);
-            Ok((name.clone(), text.map_err(|message| invalid(setting, format!("{name}: {message}")))?))
+            Ok((name.clone(), text.map_err(|message| invalid(format!("{setting}[{name:?}]"), message))?))
         };
         sources.iter().map(render).collect()
     }

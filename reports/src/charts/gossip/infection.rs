@@ -2,6 +2,7 @@
 //! 95% of runs.
 
 use checks::metric::gossip::infection_curve::{Curve, SpreadKind};
+use sim_core::types::number::counted;
 
 use crate::data::Distributions;
 use crate::draw::axis::Axis;
@@ -10,7 +11,6 @@ use crate::draw::chart::{Chart, Stroke};
 use crate::draw::heading::{LegendEntry, draw_legend, heading};
 use crate::draw::number::{duration, percent, whole};
 use crate::draw::style::{BLUE, Color, MARGIN, WIDTH};
-use crate::draw::text::count;
 
 const LEFT: f64 = 110.0;
 const HEIGHT: f64 = 420.0;
@@ -35,7 +35,7 @@ pub fn infection(input: &Distributions) -> Option<String> {
     let summary = subtitle(&curves, since);
     let mut canvas = Canvas::new("infection", WIDTH);
     let scenario = if input.scenario.is_empty() { "unnamed scenario" } else { &input.scenario };
-    let name = format!("{scenario} · {}", count(curves.len() as u64, "run"));
+    let name = format!("{scenario} · {}", counted(curves.len() as u64, "run"));
     let mut y = heading(&mut canvas, "infection curves over seeds", &name, &summary);
     let legend = [(BLUE, "median of the runs"), (NARROW, "half of the runs"), (WIDE, "95% of the runs")];
     let legend = legend.map(|(color, word)| LegendEntry { paint: Paint::solid(color), word: word.into() });

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use checks::metric::services::{measures_named, service_of};
+use sim_core::types::number::counted;
 
 use crate::charts::frames::time_series::{ChartOptions, Line, highest, over_time};
 use crate::data::Run;
 use crate::draw::number::whole;
-use crate::draw::text::count;
 
 /// Draws the queue chart. Returns `None` if no service reported a non-empty queue.
 #[must_use]
@@ -29,7 +29,7 @@ pub fn queues(run: &Run<'_>) -> Option<String> {
     };
     let lines: Vec<Line> = services.into_iter().map(line).collect();
     let highest = highest(&lines)?;
-    let max = count(highest.greatest() as u64, "request");
+    let max = counted(highest.greatest() as u64, "request");
     let story = format!("up to {max} in a queue of {} · of each service the longest queue", highest.name);
     let words = ChartOptions {
         picture: "queues",

@@ -1,12 +1,12 @@
 //! Charts the requests that wait for each pool and lock over time.
 
 use checks::metric::services::resources::{ResourceUse, resources};
+use sim_core::types::number::counted;
 
 use crate::charts::frames::time_series::{ChartOptions, Line, highest, over_time};
 use crate::data::Run;
 use crate::data::lanes::end_ns;
 use crate::draw::number::{instant, whole};
-use crate::draw::text::count;
 
 /// Draws the chart. Returns `None` if no request waited.
 #[must_use]
@@ -21,7 +21,8 @@ pub fn pools_and_locks(run: &Run<'_>) -> Option<String> {
     };
     let lines: Vec<Line> = all.iter().map(line).collect();
     let worst = highest(&lines)?;
-    let mut story = format!("up to {} waiting for {}", count(worst.greatest() as u64, "request"), worst.name);
+    let mut story =
+        format!("up to {} waiting for {}", counted(worst.greatest() as u64, "request"), worst.name);
     if let Some((at, name)) = all.iter().filter_map(|own| Some((own.deadlocked_at?, &own.name))).min() {
         story += &format!(" · deadlock at {} in {name}", instant(at.0, end_ns(run.record)));
     }

@@ -6,7 +6,7 @@
 
 use checks::metric::services::{EdgeStats, GraphStats, graph_stats, service_of};
 use sim_core::records::Record;
-use sim_core::types::number::whole;
+use sim_core::types::number::{counted, whole};
 
 use crate::data::Run;
 use crate::draw::arrow::Arrow;
@@ -15,7 +15,7 @@ use crate::draw::heading::{LegendEntry, draw_legend, heading, run_name};
 use crate::draw::labels::LabelLayout;
 use crate::draw::number::{percent, short};
 use crate::draw::style::{ALARM, Color, INK, MARGIN, MUTED, SMALL, VERMILLION};
-use crate::draw::text::{count, fit};
+use crate::draw::text::fit;
 
 /// Height of a service's box, in pixels.
 const BOX: f64 = 66.0;
@@ -200,7 +200,7 @@ fn service(canvas: &mut Canvas, node: &ServiceBox<'_>, figures: &GraphStats, rec
         |stats| {
             let [requests, errors, turned_away] =
                 [stats.requests, stats.errors, stats.turned_away].map(i64::unsigned_abs);
-            let (requests, errors) = (count(requests, "request"), count(errors, "error"));
+            let (requests, errors) = (counted(requests, "request"), counted(errors, "error"));
             format!("{}: {requests}, {errors}, {} turned away", stats.name, whole(turned_away))
         },
     );

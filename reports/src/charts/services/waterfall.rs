@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, VecDeque};
 use checks::metric::critical_path::{path, traces};
 use sim_core::TraceSpan;
 use sim_core::records::Record;
+use sim_core::types::number::counted;
 
 use crate::data::Run;
 use crate::draw::axis::Axis;
@@ -16,7 +17,7 @@ use crate::draw::chart::Chart;
 use crate::draw::heading::{heading, run_name};
 use crate::draw::number::{duration, instant};
 use crate::draw::style::{BLUE, Color, MARGIN, MUTED, SMALL, VERMILLION};
-use crate::draw::text::{count, fit};
+use crate::draw::text::fit;
 
 /// X coordinate at which the time axis starts.
 const LEFT: f64 = 300.0;
@@ -53,7 +54,7 @@ pub fn waterfall(run: &Run<'_>) -> Option<String> {
          ended badly{more}",
         root.trace,
         instant(begin, record.ended.0),
-        count(all.len() as u64, "trace"),
+        counted(all.len() as u64, "trace"),
         failed,
         if root.ok { "the slowest" } else { "the failed one with the most spans" },
         duration(whole as f64)

@@ -1,6 +1,8 @@
 //! Charts each metric's distribution for every candidate of a comparison: a histogram, the median, and the middle 95%
 //! of runs.
 
+use sim_core::types::number::counted;
+
 use crate::data::comparison::{ComparedMetric, Comparison, METRICS_MAX};
 use crate::draw::axis::Axis;
 use crate::draw::canvas::{Canvas, Paint, Rect};
@@ -10,7 +12,7 @@ use crate::draw::heading::heading;
 use crate::draw::number::{short, unit_of, unit_suffix};
 use crate::draw::sheets::{Paging, Sheets};
 use crate::draw::style::{BLUE, Color, INK, LABEL, MARGIN, MUTED, SMALL, WIDTH};
-use crate::draw::text::{count, fit};
+use crate::draw::text::fit;
 
 const ROW_HEIGHT: f64 = 46.0;
 const LABELS_WIDTH: f64 = 210.0;
@@ -23,7 +25,7 @@ const BINS: usize = 80;
 pub(crate) fn sheets(input: &Comparison, paging: Paging) -> Vec<String> {
     let subtitle = format!(
         "each metric in {} under each candidate · line: median · bracket: middle 95% of the runs",
-        count(input.worlds, "run")
+        counted(input.worlds, "run")
     );
     let head =
         |canvas: &mut Canvas| heading(canvas, "distributions per candidate", &input.title, &subtitle) + 10.0;

@@ -2,7 +2,7 @@
 
 use checks::metric::descriptor;
 use checks::metric::failure_rate::FailureRate;
-use sim_core::types::number::rounded_to;
+use sim_core::types::number::{counted, rounded_to};
 
 use crate::data::curve::{Curve, CurvePoint, Curves, Line, Spacing};
 use crate::data::estimate::Estimate;
@@ -13,7 +13,7 @@ use crate::draw::distinct::fit_distinct;
 use crate::draw::heading::heading;
 use crate::draw::sheets::{ASPECT, numbered};
 use crate::draw::style::{ALARM, Color, LABEL, MARGIN, MUTED, ORANGE, PAPER, SERIES, SMALL};
-use crate::draw::text::{count, fit, wrap};
+use crate::draw::text::{fit, wrap};
 
 /// Narrower than other charts, so that its text is larger on a slide.
 const WIDTH: f64 = 960.0;
@@ -146,7 +146,7 @@ fn legend(canvas: &mut Canvas, lines: &[Line], top: f64) -> f64 {
 fn notes(study: &Curves, curve: &Curve) -> Vec<String> {
     let most = curve.points().map(|point| point.estimate.runs()).max().unwrap_or(0);
     let up_to = if curve.points().any(|point| point.estimate.runs() < most) { "up to " } else { "" };
-    let mut parts = vec![format!("{up_to}{} a point", count(most, "seed"))];
+    let mut parts = vec![format!("{up_to}{} a point", counted(most, "seed"))];
     let ring = match &study.failed_checks[..] {
         [only] => format!("ring: some runs fail \"{only}\""),
         _ => "ring: some runs fail a check".into(),

@@ -6,6 +6,7 @@
 
 use checks::metric::is_per_client;
 use checks::stats::proportion::Proportion;
+use sim_core::types::number::counted;
 
 use crate::data::{Distributions, MetricOverSeeds};
 use crate::draw::axis::Axis;
@@ -17,7 +18,7 @@ use crate::draw::sheets::{Paging, Sheets};
 use crate::draw::style::{
     ALARM, BLUE, Color, GREEN, INK, LABEL, MARGIN, MUTED, PAPER, SMALL, VERMILLION, WIDTH,
 };
-use crate::draw::text::{count, fit};
+use crate::draw::text::fit;
 
 /// Number of panels per row.
 const COLUMNS: usize = 3;
@@ -36,7 +37,7 @@ pub fn distributions(input: &Distributions) -> String {
 
 pub(crate) fn sheets(input: &Distributions, paging: Paging) -> Vec<String> {
     let scenario = if input.scenario.is_empty() { "unnamed scenario" } else { &input.scenario };
-    let name = format!("{scenario} · {}", count(input.seeds.len() as u64, "seed"));
+    let name = format!("{scenario} · {}", counted(input.seeds.len() as u64, "seed"));
     let summary_line = subtitle(input);
     let head = |canvas: &mut Canvas| {
         let top = heading(canvas, "distributions over seeds", &name, &summary_line) + 4.0;
@@ -195,7 +196,7 @@ fn subtitle(input: &Distributions) -> String {
         return "no runs".into();
     }
     let bad = failed(input).len();
-    let counts = format!("{} of {} failed", whole(bad as u64), count(runs as u64, "run"));
+    let counts = format!("{} of {} failed", whole(bad as u64), counted(runs as u64, "run"));
     let interval = Proportion { hits: bad as u64, runs: runs as u64 }.bounds();
     let triangles = if bad == 0 { "" } else { " · triangles: failed runs" };
     format!("{counts} ({interval}, with 95% confidence) · dot: median · bracket: middle 95%{triangles}")

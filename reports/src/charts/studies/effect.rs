@@ -2,7 +2,7 @@
 //! baseline, its 95% confidence interval, and how many runs each side won.
 
 use checks::metric::descriptor::Better;
-use sim_core::types::number::difference_with_interval;
+use sim_core::types::number::{counted, difference_with_interval};
 
 use crate::data::comparison::{ComparedMetric, ComparedPolicy, Comparison, METRICS_MAX};
 use crate::draw::axis::Axis;
@@ -13,7 +13,7 @@ use crate::draw::heading::heading;
 use crate::draw::number::{percent, short, unit_of, unit_suffix, whole};
 use crate::draw::sheets::{Paging, Sheets};
 use crate::draw::style::{BLUE, Color, GREEN, INK, LABEL, MARGIN, MUTED, PAPER, SMALL, VERMILLION, WIDTH};
-use crate::draw::text::{count, fit};
+use crate::draw::text::fit;
 
 const ROW_HEIGHT: f64 = 34.0;
 /// Most rows that fit a slide.
@@ -31,7 +31,7 @@ pub(crate) fn sheets(input: &Comparison, paging: Paging) -> Vec<String> {
     let subtitle = format!(
         "mean difference to {base} in the same {}, with 95% intervals; filled: significant (Holm-adjusted); \
          bars: share of runs with a smaller and with a greater value",
-        count(input.worlds, "run")
+        counted(input.worlds, "run")
     );
     let head = |canvas: &mut Canvas| heading(canvas, "paired differences", &input.title, &subtitle) + 10.0;
     let mut sheets = Sheets::new("effect", WIDTH, paging, &head);

@@ -1,5 +1,7 @@
 //! Scatter plot of a sweep over two metrics, with confidence intervals and the Pareto front.
 
+use sim_core::types::number::counted;
+
 use crate::data::sweep::Sweep;
 use crate::draw::axis::Axis;
 use crate::draw::canvas::{Canvas, Paint, Rect};
@@ -9,7 +11,6 @@ use crate::draw::heading::heading;
 use crate::draw::labels::LabelLayout;
 use crate::draw::number::unit_of;
 use crate::draw::style::{BLUE, Color, GRID, INK, MARGIN, MUTED, ORANGE, PAPER, SMALL, WIDTH};
-use crate::draw::text::count;
 
 /// Draws the Pareto chart. Returns `None` if the sweep did not request one.
 #[must_use]
@@ -19,7 +20,7 @@ pub fn pareto(input: &Sweep) -> Option<String> {
     let better = |less| if less { "less" } else { "more" };
     let subtitle = format!(
         "{} on the front (filled): no other point is better in both · better: {} of {}, {} of {} · crosses: 95% intervals · pale: breaks a bound",
-        count(input.front.len() as u64, "point"),
+        counted(input.front.len() as u64, "point"),
         better(a_less),
         input.metrics[a],
         better(b_less),

@@ -22,27 +22,16 @@ const COLORS: [crate::draw::style::Color; 6] = [BLUE, ORANGE, GREEN, PLUM, SKY, 
 
 /// Draws the chart of all measures.
 pub(crate) fn sheets(table: &PhaseTable) -> Vec<String> {
-    render("phases", table, WIDTH, COLUMNS, Paging::Slides)
+    render(table, WIDTH, COLUMNS, Paging::Slides)
 }
 
 /// Draws the chart at slide width. A single measure's name becomes the title.
 #[must_use]
 pub fn slide(table: &PhaseTable) -> String {
-    render("phases", table, SLIDE_WIDTH, 1, Paging::Whole).remove(0)
+    render(table, SLIDE_WIDTH, 1, Paging::Whole).remove(0)
 }
 
-/// Draws the chart for a narrow screen. It shares a page with the wide one, so its IDs differ.
-pub(crate) fn narrow(table: &PhaseTable) -> String {
-    render("phases-narrow", table, SLIDE_WIDTH, 1, Paging::Whole).remove(0)
-}
-
-fn render(
-    name: &'static str,
-    table: &PhaseTable,
-    canvas_width: f64,
-    columns: usize,
-    paging: Paging,
-) -> Vec<String> {
+fn render(table: &PhaseTable, canvas_width: f64, columns: usize, paging: Paging) -> Vec<String> {
     let title = match table.measures.as_slice() {
         [only] => only.name.clone(),
         _ => table.systems.join("  ·  "),
@@ -62,7 +51,7 @@ fn render(
         let top = heading(canvas, phases, &title, &subtitle) + 8.0;
         draw_legend(canvas, MARGIN, top, &legend) + 6.0
     };
-    let mut sheets = Sheets::new(name, canvas_width, paging, &head);
+    let mut sheets = Sheets::new("phases", canvas_width, paging, &head);
     let width = (canvas_width - 2.0 * MARGIN - GAP * (columns as f64 - 1.0)) / columns as f64;
     for row in table.measures.chunks(columns) {
         sheets.add(&|canvas, top| {

@@ -6,10 +6,10 @@ use checks::metric::gossip::first_hearings;
 use checks::metric::resolution;
 use sim_core::SimDuration;
 use sim_core::records::Record;
+use sim_core::types::number::counted;
 
 use crate::data::Run;
 use crate::draw::number::{duration, percent, whole};
-use crate::draw::text::count;
 
 pub(super) fn sentence(run: &Run<'_>) -> String {
     let record = run.record;
@@ -22,8 +22,10 @@ pub(super) fn sentence(run: &Run<'_>) -> String {
     let (ok, failed, unknown) = outcomes(record);
     let operations = ok + failed + unknown;
     let mut text = match record.effective_faults().count() as u64 {
-        0 => count(u64::from(record.own_nodes()), "node"),
-        faults => format!("{} and {}", count(u64::from(record.own_nodes()), "node"), count(faults, "fault")),
+        0 => counted(u64::from(record.own_nodes()), "node"),
+        faults => {
+            format!("{} and {}", counted(u64::from(record.own_nodes()), "node"), counted(faults, "fault"))
+        }
     };
     if let Some(spread) = spread(record) {
         text = format!("{text}: {spread}");
@@ -89,7 +91,7 @@ fn starved_clients(record: &Record) -> Option<String> {
     let of_served = entries.filter(|entry| waits[entry.process as usize % waits.len()].0 * 4 < longest.0);
     let mostly_succeed = of_served.clone().filter(|entry| entry.is_ok()).count() * 2 > of_served.count();
     (cut + served == waits.len() && mostly_succeed).then(|| {
-        let total = count(waits.len() as u64, "client");
+        let total = counted(waits.len() as u64, "client");
         format!(
             "{cut} of {total} had no success for up to {}, while the others were served.",
             duration(longest.0 as f64)

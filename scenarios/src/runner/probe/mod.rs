@@ -78,7 +78,8 @@ impl<'a> Requests<'a> {
     /// Returns the override for a request in the form `TIME NODE [read|write]`, such as `1.2s n0 write`.
     ///
     /// A read or a write uses the scenario's first key, unless the node serves reads of another key only. It has one
-    /// attempt, so that no retry takes it to another node. It follows redirects if the scenario's clients do. Without the last word, this is [`one_request`].
+    /// attempt, so that no retry takes it to another node. It follows redirects if the scenario's clients do.
+    /// Without the last word, the request comes from the first client group's workload.
     ///
     /// # Errors
     /// The request is malformed, the scenario has no clients or no such node, or its model has no such operation.

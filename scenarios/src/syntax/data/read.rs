@@ -55,6 +55,10 @@ fn is_text(type_name: &str) -> bool {
     matches!(type_name, "String" | "str" | "char")
 }
 
+fn is_integer(type_name: &str) -> bool {
+    matches!(type_name, "u8" | "u16" | "u32" | "u64" | "usize" | "i8" | "i16" | "i32" | "i64")
+}
+
 fn expected(what: &str, node: &Node) -> ParseError {
     let found = match &node.kind {
         _ if is_null(node) => "no value".into(),
@@ -91,7 +95,7 @@ fn plain(node: Node, type_name: &str, words: &str) -> Read<Kind> {
     if text.ends_with(',') {
         return Err(wrong().help("remove the comma; YAML has commas only inside brackets"));
     }
-    if !is_number && words.starts_with("whole") && text.parse::<i64>().is_ok() {
+    if !is_number && is_integer(type_name) && text.parse::<i64>().is_ok() {
         return Err(wrong().help("remove the quotes"));
     }
     if digits.contains(':') && digits.chars().all(|c| c.is_ascii_digit() || ":.".contains(c)) {
@@ -108,9 +112,7 @@ fn plain(node: Node, type_name: &str, words: &str) -> Read<Kind> {
     // `1e3` and `5.0` are whole numbers, as in JSON Schema.
     let is_exact = |number: &f64| number.fract() == 0.0 && number.abs() < 9e15;
     match text.parse().ok().filter(is_exact) {
-        Some(number) if is_number && words.starts_with("whole") => {
-            Ok(Kind::Number((number as i64).to_string()))
-        }
+        Some(number) if is_number && is_integer(type_name) => Ok(Kind::Number((number as i64).to_string())),
         _ => Ok(node.kind),
     }
 }

@@ -203,9 +203,11 @@ impl Topology {
                 return Err(ConfigError::new("one_way", format!("the route from {a} to {b} is given twice")));
             }
         }
-        for link in self.links() {
-            link.validate()?;
+        self.within_zone.validate().map_err(|error| error.within("within_zone"))?;
+        if let Some(link) = &self.within_region {
+            link.validate().map_err(|error| error.within("within_region"))?;
         }
+        self.between_regions.validate().map_err(|error| error.within("between_regions"))?;
         self.distances().map(|_| ())
     }
 }

@@ -3,7 +3,7 @@
 use super::Stack;
 use super::frames::Token;
 use super::layers::LayerState;
-use crate::policy::breaker::State as BreakerState;
+use crate::policy::breaker::BreakerState;
 use crate::types::time::Time;
 
 impl Stack {

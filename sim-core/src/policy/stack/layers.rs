@@ -5,7 +5,7 @@ use super::frames::Token;
 use super::retry_by::RetryBy;
 use super::shared::SharedBulkhead;
 use crate::env::random::Rng;
-use crate::policy::breaker::{Breaker, State as BreakerState};
+use crate::policy::breaker::{Breaker, BreakerState};
 use crate::policy::bucket::{LeakyBucket, TokenBucket};
 use crate::policy::budget::RetryBudget;
 use crate::policy::bulkhead::{Bulkhead, BulkheadAdmission};

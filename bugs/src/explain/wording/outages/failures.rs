@@ -1,13 +1,14 @@
 //! Words where operations fail.
 
 use checks::findings::Kind;
+use sim_core::types::number::counted;
 
 use crate::explain::case::Case;
 use crate::explain::findings::{Ending, Failing};
 use crate::explain::index::{Index, Line, actors_of, peers_of};
 use crate::explain::wording::Sentence;
 use crate::explain::wording::phrases::{
-    any_of, at, because, call, counted, during, gap, glossed, goes_down, kinds, names, share, so_far, trigger,
+    any_of, at, because, call, during, gap, glossed, goes_down, kinds, names, share, so_far, trigger,
 };
 use crate::explain::wording::reports::remark;
 
@@ -48,7 +49,7 @@ pub fn word(case: &Case<'_>, finding: &Failing<'_>) -> Sentence {
             sentence
         }
         Failing::HotKeys { ref keys, used, count, line } => {
-            let all = counted(case.subject.operations.len(), "failed operation");
+            let all = counted(case.subject.operations.len() as u64, "failed operation");
             let hot = names(keys.iter().map(|key| format!("x{key}")));
             let text = format!("{count} of the {all} have {} of the {used} keys in use ({hot})", keys.len());
             Sentence::new(Kind::FailedOperations, text, &[line])

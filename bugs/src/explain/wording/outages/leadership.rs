@@ -2,14 +2,13 @@
 
 use checks::findings::Kind;
 use sim_core::records::terminology::Roles;
+use sim_core::types::number::counted;
 
 use crate::explain::case::Case;
 use crate::explain::findings::Leadership;
 use crate::explain::index::{Index, Line, Lines, Parties, actors_of, first_and_last};
 use crate::explain::wording::Sentence;
-use crate::explain::wording::phrases::{
-    at, call, counted, during, kinds, names, role, they, times, titled, trigger,
-};
+use crate::explain::wording::phrases::{at, call, during, kinds, names, role, they, times, titled, trigger};
 
 pub fn word(case: &Case<'_>, finding: &Leadership<'_>) -> Sentence {
     let run = case.run;
@@ -53,7 +52,7 @@ pub fn word(case: &Case<'_>, finding: &Leadership<'_>) -> Sentence {
         }
         Leadership::Disruptors { ref candidacies, wins, count, depositions } => {
             let word = Roles::of(run.record).epoch().word();
-            let mut text = format!("{}, with {}", standing(candidacies), counted(wins, "win"));
+            let mut text = format!("{}, with {}", standing(candidacies), counted(wins as u64, "win"));
             text += &format!(
                 ". A leader steps down into such a higher {word} {}, of {depositions} in all",
                 times(count)
@@ -65,7 +64,7 @@ pub fn word(case: &Case<'_>, finding: &Leadership<'_>) -> Sentence {
                 "From {} to {}, leaders send {}",
                 at(from.at),
                 at(until.at),
-                counted(sends.len(), "message")
+                counted(sends.len() as u64, "message")
             );
             text += &format!(" to {}, {}", names(nodes), shortfall(run, sends, usual));
             Sentence::new(Kind::Election, text, &[from, until]).citing(sends)
@@ -105,7 +104,7 @@ fn cut_off(
     let mut text = format!("{} stays {} from {} to {}", status.who, status.name, at(first.at), at(last.at));
     text += &format!(
         " and does not step down, although of its {} it hears from {whom}",
-        counted(followers.len(), "peer")
+        counted(followers.len() as u64, "peer")
     );
     text +=
         &format!(": with itself, {} of {} nodes, which is no majority", heard.len() + 1, followers.len() + 1);
@@ -132,7 +131,8 @@ fn no_winner(
         sentence.add(format!("; {} {}", they(&actors_of(same), "answer"), same[0]), same);
     }
     if !lost.is_empty() {
-        sentence.add(format!("; {} of {} never arrive", lost.len(), counted(requests, "request")), lost);
+        sentence
+            .add(format!("; {} of {} never arrive", lost.len(), counted(requests as u64, "request")), lost);
     }
     sentence
 }

@@ -1,13 +1,14 @@
 //! Words why nodes hold wrong views.
 
 use checks::findings::Kind;
+use sim_core::types::number::counted;
 
 use crate::explain::case::Case;
 use crate::explain::findings::Replica;
 use crate::explain::index::{Index, Line, Party, actors_of};
 use crate::explain::wording::Sentence;
 use crate::explain::wording::phrases::{
-    at, call, counted, during, gap, if_lost, kinds, names, on, quoted, so_far, span, they, trigger,
+    at, call, during, gap, if_lost, kinds, names, on, quoted, so_far, span, they, trigger,
 };
 
 pub fn word(case: &Case<'_>, finding: &Replica<'_>) -> Sentence {
@@ -76,7 +77,7 @@ fn correspondence(run: &Index<'_>, node: &Party, span: &[Line], heard: &[&Line],
         "From {} to {}, {node} receives {}",
         at(first.at),
         at(last.at),
-        counted(heard.len(), "message")
+        counted(heard.len() as u64, "message")
     );
     text += " from the nodes that are up to date";
     if let Some(example) = heard.last() {
@@ -87,7 +88,9 @@ fn correspondence(run: &Index<'_>, node: &Party, span: &[Line], heard: &[&Line],
         Some(example) if sent.iter().all(|own| run.cause(own).is_some_and(Line::is_arrival)) => {
             format!(". It only answers, as with {example}")
         }
-        Some(_) => format!(". It sends them {} of kind {}", counted(sent.len(), "message"), kinds(sent)),
+        Some(_) => {
+            format!(". It sends them {} of kind {}", counted(sent.len() as u64, "message"), kinds(sent))
+        }
     };
     Sentence::new(Kind::Message, text, &[first, last]).citing(heard).citing(sent)
 }

@@ -1,12 +1,12 @@
 //! Words the fate of many messages.
 
 use checks::findings::Kind;
-use sim_core::types::number::whole;
+use sim_core::types::number::{counted, whole};
 
 use crate::explain::findings::{LossNote, Side, Traffic};
 use crate::explain::index::{Line, actors_of, first_and_last, peers_of};
 use crate::explain::wording::Sentence;
-use crate::explain::wording::phrases::{at, because, counted, during, kinds, names, span, they};
+use crate::explain::wording::phrases::{at, because, during, kinds, names, span, they};
 
 pub fn word(finding: &Traffic<'_>) -> Sentence {
     match finding {
@@ -18,7 +18,11 @@ pub fn word(finding: &Traffic<'_>) -> Sentence {
                 clauses.push(format!("it drops none to {}", names(spares)));
             }
             let mut text = format!("From {} to {}, a partition drops", at(first.at), at(last.at));
-            text += &format!(" {} between nodes: {}", counted(blocked.len(), "message"), clauses.join("; "));
+            text += &format!(
+                " {} between nodes: {}",
+                counted(blocked.len() as u64, "message"),
+                clauses.join("; ")
+            );
             Sentence::new(Kind::LostMessage, text, blocked)
         }
         Traffic::Queueing { waiting, handled, median, longest, timers_are_prompt } => {

@@ -2,13 +2,13 @@
 
 use checks::findings::Kind;
 use sim_core::SimDuration;
-use sim_core::types::number::whole;
+use sim_core::types::number::{counted, whole};
 
 use crate::explain::case::Case;
 use crate::explain::findings::{Resend, Trend};
 use crate::explain::index::{Index, Line, Lines, actors_of, first_and_last, peers_of};
 use crate::explain::wording::Sentence;
-use crate::explain::wording::phrases::{at, counted, during, gap, names, quoted, so_far, span, they, times};
+use crate::explain::wording::phrases::{at, during, gap, names, quoted, so_far, span, they, times};
 
 pub fn word(case: &Case<'_>, finding: &Trend<'_>) -> Sentence {
     let run = case.run;
@@ -61,9 +61,9 @@ fn resend(run: &Index<'_>, resend: &Resend<'_>) -> Sentence {
     let what = if has_ranges {
         "records from the same position".into()
     } else {
-        format!("the same {}", counted(repeated.len(), noun))
+        format!("the same {}", counted(repeated.len() as u64, noun))
     };
-    let repeats = counted(all.len() - usual * repeated.len(), "repeat");
+    let repeats = counted((all.len() - usual * repeated.len()) as u64, "repeat");
     let mut text =
         format!("{} {what} to {} again and again", they(&actors_of(&all), "send"), names(peers_of(&all)));
     text += &format!(": {repeats} until {}{}", at(last.at), after_faults(run, last));

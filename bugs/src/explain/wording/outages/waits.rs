@@ -3,15 +3,14 @@
 use checks::findings::Kind;
 use models::interface::exchanges::Wait;
 use sim_core::SimDuration;
-use sim_core::types::number::whole;
+use sim_core::types::number::{counted, whole};
 
 use crate::explain::case::Case;
 use crate::explain::findings::Waiting;
 use crate::explain::index::{Event, Index, Line, Lines, Probe, actors_of, first_and_last, peers_of};
 use crate::explain::wording::Sentence;
 use crate::explain::wording::phrases::{
-    at, call, counted, during, gap, if_lost, item, kinds, names, quoted, replies, settings, share, span,
-    they, trigger,
+    at, call, during, gap, if_lost, item, kinds, names, quoted, replies, settings, share, span, they, trigger,
 };
 
 /// Maximum number of nodes whose work a finding lists, and of the groups of requests at each.
@@ -46,7 +45,7 @@ pub fn word(case: &Case<'_>, finding: &Waiting<'_>) -> Sentence {
                 "From {} to {}, {own} of the {}",
                 at(first.at),
                 at(last.at),
-                counted(calls.len(), "call")
+                counted(calls.len() as u64, "call")
             );
             text += &format!(" to its group go to {node}");
             Sentence::new(Kind::Message, text, calls)
@@ -78,7 +77,7 @@ pub fn word(case: &Case<'_>, finding: &Waiting<'_>) -> Sentence {
             let mut text = format!(
                 "Meanwhile, {} {}",
                 they(&actors_of(elsewhere), "complete"),
-                counted(elsewhere.len(), "other")
+                counted(elsewhere.len() as u64, "other")
             );
             text += &format!(". {} does not hand {} to them", arrival.peer, item(run, operation));
             text += &format!(", and {} receives {piled} more", arrival.who);
@@ -110,7 +109,7 @@ fn callers(now: &Line, calls: &[Lines<'_>]) -> Sentence {
     let all = calls.concat();
     let part = |own: &Lines<'_>| format!("{} from {}", whole(own.len() as u64), names(actors_of(own)));
     let parts = Vec::from_iter(calls.iter().map(part)).join("; ");
-    let text = format!("{} has {} to answer: {parts}", all[0].peer, counted(all.len(), "call"));
+    let text = format!("{} has {} to answer: {parts}", all[0].peer, counted(all.len() as u64, "call"));
     let firsts = Vec::from_iter(calls.iter().map(|own| own[0]));
     Sentence::new(Kind::Wait, text, &[now]).citing(&firsts).citing(&all).dated()
 }
@@ -123,7 +122,7 @@ fn queued(run: &Index<'_>, operation: usize, arrival: &Line, next: &Line, ahead:
         let longest = stops.windows(2).map(|pair| pair[1].at.since(pair[0].at)).max().unwrap_or_default();
         text += &format!(
             ". That node finishes {} first, up to {} apart",
-            counted(ahead.len(), "other"),
+            counted(ahead.len() as u64, "other"),
             span(longest)
         );
     }

@@ -1,14 +1,13 @@
 //! Words the way of a set's element that a read lacks.
 
 use checks::findings::Kind;
+use sim_core::types::number::counted;
 
 use crate::explain::case::Case;
 use crate::explain::findings::{Element, Omission};
 use crate::explain::index::{Line, actors_of, first_and_last, group_by, peers_of};
 use crate::explain::wording::Sentence;
-use crate::explain::wording::phrases::{
-    at, counted, during, goes_down, if_lost, names, outcome, quoted, they,
-};
+use crate::explain::wording::phrases::{at, during, goes_down, if_lost, names, outcome, quoted, they};
 
 /// Maximum number of later messages that an omission quotes.
 const SAMPLES_MAX: usize = 2;
@@ -90,7 +89,7 @@ fn omission(case: &Case<'_>, omission: &Omission<'_>) -> Sentence {
     }
     let samples =
         Vec::from_iter(group_by(later, &|sent| sent.name).iter().take(SAMPLES_MAX).map(|same| same[0]));
-    let count = counted(later.len(), "later message");
+    let count = counted(later.len() as u64, "later message");
     let text =
         format!(". {peer} gets {count} from {holder}, such as {}, but none has {value}", names(&samples));
     sentence.add(text, &samples);

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use sim_core::policy::Outcome;
 use sim_core::records::audit::{Fact, FactKind, Subject};
 use sim_core::{Answer, Call, Key, Operation, Peer, Reply, RequestId, Token, Value};
 
@@ -15,7 +16,6 @@ use crate::services::plan::Part;
 use crate::services::plan::audit::Audit;
 use crate::services::plan::transactions::leases::{Access, Lock, Verb};
 use crate::services::plan::transactions::{External, outbox};
-use crate::services::policy::Outcome;
 
 /// The meaning of the calls over one edge to a database.
 #[derive(Clone, Debug)]

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use sim_core::observers::recording::StateSnapshot;
+use sim_core::policy::{Outcome, Token};
 use sim_core::{Key, Peer, Reply, Rng, SimDuration, SyncId, SyncResult, Time};
 
 use super::tasks::Tasks;
@@ -19,7 +20,6 @@ use crate::services::plan::broker::guest;
 use crate::services::plan::broker::guest::{Guest, Input, Output};
 use crate::services::plan::broker::state::TopicState;
 use crate::services::plan::{Part, Plan};
-use crate::services::policy::{Outcome, Token};
 use crate::services::runtime::caller::Caller;
 use crate::services::runtime::timers::{Timers, Wake};
 

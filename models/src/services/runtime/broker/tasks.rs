@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use sim_core::Time;
+use sim_core::policy::{Outcome, Token};
 
 use super::host::{Env, Host};
 use crate::messaging::hosted::{Seat, Task};
@@ -14,7 +15,6 @@ use crate::services::messages::Baggage;
 use crate::services::plan::broker::cluster::{ConsumerSite, Fate, Published};
 use crate::services::plan::broker::guest::Input;
 use crate::services::plan::{Part, PartKind};
-use crate::services::policy::{Outcome, Token};
 use crate::services::runtime::timers::Wake;
 use crate::services::runtime::topic::{DEAD_LETTER_DELAY, DEAD_LETTER_RETRY};
 use crate::services::settings::topics::MIN_BACKOFF;

@@ -1,12 +1,12 @@
 //! The one connection to each instance that an edge with `connect_timeout` has, and the calls that wait for it to open.
 
+use sim_core::policy::{Outcome, Token};
 use sim_core::{Peer, SimDuration, Time};
 
 use super::{Caller, InFlightAttempt};
 use crate::services::messages::ending::Ending;
 use crate::services::messages::{Ctx, Message};
 use crate::services::plan::{Part, Plan};
-use crate::services::policy::{Outcome, Token};
 use crate::services::runtime::timers::{Timers, Wake};
 
 /// A connection that multiplexes any number of calls.

@@ -1,10 +1,10 @@
 //! A read-only view of a node's attempts in flight, for the search for deadlocks and for assertions.
 
 use sim_core::Peer;
+use sim_core::policy::{Layer, Token};
 
 use super::Caller;
 use crate::services::plan::{Part, Plan};
-use crate::services::policy::{Layer, Token};
 
 /// An attempt whose instance is chosen, and which has not ended.
 pub(in crate::services) struct SentAttempt {

@@ -1,13 +1,13 @@
 //! Attempts that stay inside the instance: to a broker's publisher, or from a consumer to its handler. They have
 //! policies, metrics and spans, but no balancer and no connection.
 
+use sim_core::policy::Token;
 use sim_core::{Time, TraceSpan};
 
 use super::Caller;
 use crate::services::messages::ending::Ending;
 use crate::services::messages::{Baggage, Ctx};
 use crate::services::plan::Part;
-use crate::services::policy::Token;
 
 /// A traced local attempt in progress.
 pub(super) struct LocalSpan {

@@ -20,6 +20,7 @@ use std::hint::cold_path;
 
 use sim_core::collections::FxIndexMap;
 use sim_core::policy::stack::shared::SharedPolicies;
+use sim_core::policy::{Call, Layer, Outcome, PolicyAction, PolicyActions, Stack, TiedRequest, Token};
 use sim_core::{Peer, Time};
 
 use super::metrics::EdgeCounters;
@@ -28,7 +29,6 @@ use crate::services::messages::address::{Port, process_of};
 use crate::services::messages::ending::Ending;
 use crate::services::messages::{Baggage, Ctx, Message, Tie};
 use crate::services::plan::{Part, PartKind, Plan};
-use crate::services::policy::{Call, Layer, Outcome, PolicyAction, PolicyActions, Stack, TiedRequest, Token};
 use balancer::Balancer;
 use connections::Connection;
 use discovery::Discovery;

@@ -2,6 +2,7 @@
 
 use std::hint::cold_path;
 
+use sim_core::policy::{CancelReason, Outcome, Token};
 use sim_core::{Peer, TraceSpan};
 
 use super::outlier_ejection::HealthVerdict;
@@ -9,7 +10,6 @@ use super::{Caller, EdgeState, End, InFlightAttempt, discovery};
 use crate::services::messages::ending::Ending;
 use crate::services::messages::{Ctx, Message};
 use crate::services::plan::{Part, Plan};
-use crate::services::policy::{CancelReason, Outcome, Token};
 
 impl Caller {
     /// Passes an attempt's reply to the edge's policies, unless the attempt has already ended.

@@ -2,6 +2,8 @@
 
 use sim_core::Peer;
 use sim_core::observers::recording::StateSnapshot;
+use sim_core::policy::Token;
+use sim_core::policy::breaker::BreakerState;
 use sim_core::records::series::Series;
 
 use super::Caller;
@@ -10,7 +12,6 @@ use crate::interface::facts::{Dependency, OpenAttempt};
 use crate::services::messages::Ctx;
 use crate::services::plan::names::intern;
 use crate::services::plan::{Part, Plan};
-use crate::services::policy::{BreakerState, Token};
 
 /// Returns the ID under which the caller and the callee of an attempt show it.
 pub(in crate::services) fn attempt_id(caller: Peer, edge: u16, attempt: u64) -> String {

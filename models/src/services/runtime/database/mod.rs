@@ -10,6 +10,7 @@ mod queries;
 
 use std::sync::Arc;
 
+use sim_core::policy::Outcome;
 use sim_core::{Key, Peer, Reply, Request, RequestId, SimDuration, Time, Value};
 
 use super::listener::{Listener, ListenerLimits};
@@ -20,7 +21,6 @@ use crate::services::plan::database::extensions::{Extensions, Next, Submission};
 use crate::services::plan::database::start_up::StartUp;
 use crate::services::plan::database::{EmbeddedDb, HOPS_MAX};
 use crate::services::plan::{Part, Plan};
-use crate::services::policy::Outcome;
 use embedded::{DbContext, DbNode};
 use queries::Queries;
 

@@ -3,6 +3,7 @@
 //! A query takes its CPU time after the model has answered, so only the node that serves it pays. A new connection logs
 //! in with a read, so it ends up at that node too.
 
+use sim_core::policy::Outcome;
 use sim_core::{Peer, Ratio, SimDuration, Time};
 
 use super::embedded::DbContext;
@@ -10,7 +11,6 @@ use super::{Database, OpenCall};
 use crate::interface::surviving_writes::Acknowledged;
 use crate::services::messages::address::{Port, Socket};
 use crate::services::messages::{Ctx, DbCall, HEADER_BYTES, Message, Route};
-use crate::services::policy::Outcome;
 use crate::services::runtime::cpu_shares::CpuShares;
 use crate::services::runtime::metrics::RequestMetrics;
 use crate::services::runtime::timers::Wake;

@@ -1,12 +1,12 @@
 //! How Envoy chooses a host, applies its circuit breakers, and retries.
 
+use sim_core::policy::Outcome;
 use sim_core::{SimDuration, Time};
 
 use super::rules::{
     CheckPlan, Checked, End, GATEWAY_TIMEOUT, Limits, Next, Progress, Rules, UNAVAILABLE, Upstream,
 };
 use crate::services::messages::Ctx;
-use crate::services::policy::Outcome;
 use crate::services::settings::proxies::envoy::{Envoy, EnvoyHealthCheck, LbPolicy};
 use crate::services::settings::proxies::keywords;
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sim_core::Peer;
+use sim_core::policy::Outcome;
 
 use super::connections::{Connection, Connections, State};
 use super::deadlines::{Deadline, Deadlines};
@@ -11,7 +12,6 @@ use super::requests::{Attempt, CallKey, Request, Stage, Ticket};
 use super::rules::{Checked, ConnectionCounts, End, Limits, Order, Rules, Upstream};
 use crate::services::messages::{Ctx, HEADER_BYTES, Message};
 use crate::services::plan::{Part, Plan};
-use crate::services::policy::Outcome;
 use crate::services::runtime::caller::balancer::Balancer;
 use crate::services::runtime::caller::discovery::Discovery;
 use crate::services::runtime::metrics::{EdgeCounters, RequestMetrics};

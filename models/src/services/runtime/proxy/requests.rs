@@ -1,5 +1,6 @@
 //! The way of a request through a proxy: from its caller through queues, attempts and retries to its reply.
 
+use sim_core::policy::Outcome;
 use sim_core::{Peer, SimDuration, Time};
 
 use super::connections::{HANDSHAKE_MAX, State};
@@ -9,7 +10,6 @@ use super::rules::{End, Next, Progress};
 use crate::services::messages::address::{FIRST_PROXY_PORT, Port, ReturnAddress};
 use crate::services::messages::{Baggage, Message, Route, Tie};
 use crate::services::plan::Plan;
-use crate::services::policy::Outcome;
 use crate::services::settings::proxies::envoy::Envoy;
 
 /// The bit in the ID of a proxy's attempt that tells the next proxy that the request is not idempotent.

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
+use sim_core::policy::Outcome;
 use sim_core::{SimDuration, Time};
 
 use crate::services::messages::Ctx;
-use crate::services::policy::Outcome;
 use crate::services::runtime::caller::balancer::Balancer;
 use crate::services::settings::balancer::BalancerConfig;
 use crate::services::settings::proxies::envoy::Envoy;

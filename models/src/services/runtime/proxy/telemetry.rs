@@ -1,6 +1,7 @@
 //! The metrics, trace spans and visible state of a proxy.
 
 use sim_core::observers::recording::StateSnapshot;
+use sim_core::policy::Outcome;
 use sim_core::{Peer, Time, TraceSpan};
 
 use super::relay::{Env, Relay};
@@ -10,7 +11,6 @@ use crate::interface::StateView;
 use crate::interface::facts::{Dependency, HeldAttempts, Occupancy, OpenAttempt};
 use crate::services::messages::{Baggage, Ctx};
 use crate::services::plan::Part;
-use crate::services::policy::Outcome;
 use crate::services::runtime::caller::attempt_id;
 
 impl Relay {

@@ -2,6 +2,7 @@
 
 use std::hint::cold_path;
 
+use sim_core::policy::Outcome;
 use sim_core::{Peer, SimDuration, Time};
 
 use super::job::{JobSource, NewJob};
@@ -9,7 +10,6 @@ use super::lifecycle::Stage;
 use super::{CallKey, Env, PACKED, Server};
 use crate::services::messages::address::ReturnAddress;
 use crate::services::messages::{Message, Tie};
-use crate::services::policy::Outcome;
 use crate::services::policy::dedup::KeyState;
 use crate::services::policy::queue::Discipline;
 use crate::services::policy::shed::Arrival;

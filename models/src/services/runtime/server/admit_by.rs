@@ -2,12 +2,12 @@
 
 use sim_core::Time;
 use sim_core::env::fingerprint::content_hash;
+use sim_core::policy::Outcome;
 use sim_core::policy::custom::inputs::{Arrival, Completion};
 use sim_core::policy::custom::interface::Admission;
 
 use super::job::{Job, NewJob};
 use super::{Env, Server};
-use crate::services::policy::Outcome;
 
 impl Server {
     /// Returns the hint, if the policy rejects a call that has passed the shedding.

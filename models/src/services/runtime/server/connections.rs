@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 
+use sim_core::policy::Outcome;
 use sim_core::{Peer, Time};
 
 use super::job::NewJob;
@@ -14,7 +15,6 @@ use super::{Env, Server};
 use crate::services::messages::address::{Port, Socket};
 use crate::services::messages::{Baggage, Message};
 use crate::services::plan::Part;
-use crate::services::policy::Outcome;
 use crate::services::runtime::listener::{Listener, ListenerLimits};
 use crate::services::runtime::timers::Wake;
 use crate::services::settings::ServiceSpec;

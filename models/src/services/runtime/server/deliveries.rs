@@ -1,6 +1,7 @@
 //! Deliveries from the instance's own consumers. A consumer pulls only as much as it can handle, so load shedding and
 //! the queue's capacity do not apply. Deduplication and the fault `Errors` do.
 
+use sim_core::policy::{Outcome, Token};
 use sim_core::{SimDuration, Time};
 
 use super::job::Job;
@@ -8,7 +9,6 @@ use super::local_jobs::{LocalJob, Starter};
 use super::{Env, Server};
 use crate::services::messages::{Baggage, Route};
 use crate::services::policy::dedup::KeyState;
-use crate::services::policy::{Outcome, Token};
 
 /// A delivery whose handler has ended.
 #[derive(Clone, Copy)]

@@ -2,6 +2,7 @@
 
 use std::hint::cold_path;
 
+use sim_core::policy::Outcome;
 use sim_core::records::audit::FactKind;
 use sim_core::{Distribution, SimDuration};
 
@@ -9,7 +10,6 @@ use super::caches::LookupResult;
 use super::job::{BackgroundWork, JobSource};
 use super::{Env, Server};
 use crate::services::plan::Op;
-use crate::services::policy::Outcome;
 use crate::services::settings::{ServiceSpec, Threads};
 
 /// Cap on the load-dependent slowdown factor, so that work at saturation still finishes.

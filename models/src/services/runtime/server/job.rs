@@ -2,13 +2,13 @@
 
 use std::collections::VecDeque;
 
+use sim_core::policy::{Outcome, Token};
 use sim_core::{Peer, Time};
 
 use super::backlog::Backlog;
 use super::local_jobs::Starter;
 use crate::services::messages::address::{Port, ReturnAddress};
 use crate::services::messages::{Baggage, Ctx, HEADER_BYTES, Tie};
-use crate::services::policy::{Outcome, Token};
 use crate::services::runtime::platform::kubelet::ProbeKind;
 
 /// Source of a job that is not a call. Probes carry their sequence number.

@@ -1,12 +1,12 @@
 //! The lifecycle of an instance: start, pauses, and the stages of a deployment.
 
+use sim_core::policy::Outcome;
 use sim_core::{Peer, SimDuration, Time};
 
 use super::interpreter::scalability_factor;
 use super::job::JobSource;
 use super::{Env, PACKED, Server};
 use crate::services::messages::{HEADER_BYTES, Message};
-use crate::services::policy::Outcome;
 use crate::services::policy::dedup::Dedup;
 use crate::services::policy::shed::Shed;
 use crate::services::runtime::timers::Wake;

@@ -3,6 +3,7 @@
 //! A local job queues for a worker like a call, but bypasses admission. Its starter receives exactly one outcome, unless
 //! a fault kills the node. If the process ends first, the stage is `Down` and the outcome is `Outcome::Reset`.
 
+use sim_core::policy::Outcome;
 use sim_core::{Peer, Time};
 
 use super::deferred::Deferred;
@@ -11,7 +12,6 @@ use super::job::{Job, JobSource, NewJob};
 use super::{Env, Server, emit_spans};
 use crate::services::messages::Baggage;
 use crate::services::messages::address::Port;
-use crate::services::policy::Outcome;
 use crate::services::runtime::timers::Wake;
 use crate::services::settings::OnCancel;
 

@@ -29,6 +29,7 @@ use std::hint::cold_path;
 
 use sim_core::collections::FxIndexMap;
 use sim_core::observers::recording::StateSnapshot;
+use sim_core::policy::Outcome;
 use sim_core::policy::custom::decider::Decider;
 use sim_core::policy::custom::decision::Decision;
 use sim_core::{Peer, Time, TraceSpan};
@@ -41,7 +42,6 @@ use crate::services::plan::platform::endpoints::Endpoints;
 use crate::services::plan::platform::fleet::Fleet;
 use crate::services::plan::resources::Session;
 use crate::services::plan::{Ledger, Part, Program};
-use crate::services::policy::Outcome;
 use crate::services::policy::dedup::Dedup;
 use crate::services::policy::queue::{Next, Queue};
 use crate::services::policy::shed::Shed;

@@ -1,9 +1,9 @@
 //! The parts of a graph that can fail, and the times in which the graph reacts.
 
+use sim_core::policy::Layer;
 use sim_core::{SimDuration, Terminology};
 
 use crate::interface::planning::{Autoscaler, Component, Replacement};
-use crate::services::policy::Layer;
 use crate::services::settings::platform::rollout::Strategy;
 use crate::services::settings::{Edge, Service, ServiceSpec, Step, path_of};
 

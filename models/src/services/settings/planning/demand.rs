@@ -5,9 +5,9 @@
 
 use std::collections::BTreeMap;
 
+use sim_core::policy::Layer;
 use sim_core::{Distribution, Ratio};
 
-use crate::services::policy::Layer;
 use crate::services::settings::connections::Connections;
 use crate::services::settings::flow::total;
 use crate::services::settings::{Edge, LockMode, Service, ServiceSpec, Step, Threads};

@@ -1,8 +1,9 @@
 //! The settings that limit each thing that requests hold.
 
+use sim_core::policy::Layer;
+
 use super::demand::{Held, USERS};
 use crate::interface::planning::Resource;
-use crate::services::policy::Layer;
 use crate::services::settings::connections::Connections;
 use crate::services::settings::connections::grpc::GrpcPolicy;
 use crate::services::settings::proxies::Proxy;

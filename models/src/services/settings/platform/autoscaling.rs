@@ -301,12 +301,12 @@ mod tests {
             ("min: 5, max: 4, rule: Target([Cpu(\"60%\")])", "max"),
             ("min: 0, max: 4, rule: Target([Cpu(\"60%\")])", "min"),
             ("max: 4, rule: Target([Cpu(\"60%\")]), every: \"0\"", "interval"),
-            ("max: 4, rule: Target([])", "rule"),
+            ("max: 4, rule: Target([])", "rule.Target"),
             ("max: 4, rule: Target([Cpu(\"0%\")])", "rule"),
-            ("max: 4, rule: Steps(up: [(Queue(10), 0)])", "rule"),
-            ("max: 4, rule: Steps(up: [])", "rule"),
-            ("max: 4, rule: OnDemand(idle: \"0\")", "rule"),
-            ("max: 4, rule: Target([Cpu(\"60%\")]), up: (limits: Some([]))", "up"),
+            ("max: 4, rule: Steps(up: [(Queue(10), 0)])", "rule.Steps"),
+            ("max: 4, rule: Steps(up: [])", "rule.Steps.up"),
+            ("max: 4, rule: OnDemand(idle: \"0\")", "rule.OnDemand.idle"),
+            ("max: 4, rule: Target([Cpu(\"60%\")]), up: (limits: Some([]))", "up.limits"),
         ] {
             let text = format!("({text}, start: Fixed(\"1s\"))");
             let config: Autoscale = ron::from_str(&text).unwrap_or_else(|reason| panic!("{text}: {reason}"));

@@ -230,7 +230,7 @@ mod tests {
         for (text, field) in [
             ("every: Some(\"0s\")", "interval"),
             ("strategy: Rolling(max_surge: 0, max_unavailable: \"0%\")", "strategy"),
-            ("strategy: Canary(steps: [(\"50%\", \"1s\"), (\"20%\", \"1s\")])", "strategy"),
+            ("strategy: Canary(steps: [(\"50%\", \"1s\"), (\"20%\", \"1s\")])", "strategy.steps"),
             ("version: Some((leak: Some(0)))", "version.requests_until_oom"),
             ("rollback: Some((share: 0.9, interval: \"0s\"))", "rollback.interval"),
             ("rollback: Some((share: 0.9, progress_deadline: \"0s\"))", "rollback.progress_deadline"),

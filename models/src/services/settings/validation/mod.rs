@@ -8,6 +8,7 @@ pub(crate) mod steps;
 mod zero_time;
 mod zones;
 
+use sim_core::policy::Layer;
 use sim_core::policy::custom::decision::Decision;
 use sim_core::{ConfigError, SimDuration};
 
@@ -16,7 +17,6 @@ use super::platform::manager_name;
 use super::proxies::Proxy;
 use super::{Cores, Edge, Pauses, Service, ServiceSpec};
 use crate::interface::Cluster;
-use crate::services::policy::Layer;
 use crate::services::policy::shed::ShedConfig;
 use call_graph::CallGraph;
 use platform::check_platform;
@@ -195,7 +195,7 @@ impl Service {
         spec.ranges.validate().map_err(|error| error.within(&format!("{path}.ranges")))?;
         connections::check_server(path, spec)?;
         if spec.slowdown.is_some_and(|strain| strain.saturation == 0) {
-            return refuse(format!("{path}.slowdown"), "saturation: at least 1");
+            return refuse(format!("{path}.slowdown.saturation"), "at least 1");
         }
         if let Some(scaling) = spec.scaling
             && ![scaling.contention, scaling.coherence].iter().all(|x| x.is_finite() && *x >= 0.0)
@@ -388,7 +388,7 @@ impl Service {
 
 fn check_cores(path: &str, cores: Option<Cores>) -> Result<(), ConfigError> {
     if cores.is_some_and(|cores| cores.count == 0) {
-        return refuse(format!("{path}.cores"), "count: at least 1");
+        return refuse(format!("{path}.cores.count"), "at least 1");
     }
     if let Some(quota) = cores.and_then(|cores| cores.quota)
         && !(quota.is_finite() && quota >= 0.001)

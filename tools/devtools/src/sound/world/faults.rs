@@ -75,6 +75,6 @@ pub(super) fn kinds(draw: &mut Draw, drift_ppm_max: Option<u64>) -> Vec<String> 
         "SyncFails(\"10%\")".into(),
         "BurstLoss((to_bad: \"5%\", to_good: \"20%\", loss_bad: \"90%\"))".into(),
         format!("Corrupt(\"{lost}%\")"),
-        "Unusual(\"20%\")".into(),
+        "Buggify(\"20%\")".into(),
     ]
 }

@@ -192,7 +192,7 @@ fn quorum(draw: &mut Draw) -> Parts {
         checks: if strict {
             "Linearizable, Fresh, Live(\"99%\")"
         } else if model.contains("Vectors") {
-            // No `Fresh` check: with version vectors, concurrent writes through the same coordinator look ordered, so
+            // No `NoStaleReads` check: with version vectors, concurrent writes through the same coordinator look ordered, so
             // the earlier one is lost.
             "Agrees(\"3s\"), Live(\"99%\")"
         } else {

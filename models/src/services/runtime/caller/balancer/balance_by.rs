@@ -1,5 +1,6 @@
 //! The choice of an instance by the user's own policy.
 
+use sim_core::policy::Outcome;
 use sim_core::policy::custom::decider::{Decider, response};
 use sim_core::policy::custom::decision::Decision;
 use sim_core::policy::custom::inputs::Candidate;
@@ -7,7 +8,6 @@ use sim_core::policy::custom::settings::CustomPolicy;
 use sim_core::{Rng, SimDuration, Time};
 
 use super::Balancer;
-use crate::services::policy::Outcome;
 
 #[derive(Clone, Debug)]
 pub(super) struct BalanceBy {

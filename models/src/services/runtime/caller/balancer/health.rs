@@ -1,9 +1,9 @@
 //! The effect of a call's outcome on its instance: the breaker, and ejection.
 
+use sim_core::policy::Outcome;
 use sim_core::{SimDuration, Time};
 
 use super::{Balancer, HostState, RateOutliers};
-use crate::services::policy::Outcome;
 use crate::services::runtime::caller::outlier_ejection::{EjectionRules, HealthVerdict};
 
 impl Balancer {

@@ -6,12 +6,13 @@
 mod balance_by;
 mod health;
 
+use sim_core::policy::Outcome;
+use sim_core::policy::breaker::{Breaker, BreakerState};
 use sim_core::{Rng, SimDuration, Time};
 
 use super::hash_ring::Ring;
 use super::outlier_ejection::{EjectionRules, EjectionState, HealthVerdict};
 use crate::kit::hash::mix;
-use crate::services::policy::{Breaker, BreakerState, Outcome};
 pub use crate::services::settings::balancer::{BalancerConfig, Choice, HealthCheck, RateOutliers};
 
 /// A balancer's state for one upstream instance.
@@ -388,7 +389,7 @@ mod tests {
     use sim_core::{Rng, SimDuration, Time};
 
     use super::{Balancer, BalancerConfig};
-    use crate::services::policy::Outcome;
+    use sim_core::policy::Outcome;
 
     fn balancer(text: &str, zone: u16, zones: &[u16]) -> Balancer {
         let config: BalancerConfig = ron::from_str(text).expect("a balancer");

@@ -1,10 +1,11 @@
 //! The choice of an instance for a pooled call, or for a new connection.
 
+use sim_core::policy::Outcome;
+
 use super::lane::Waiter;
 use super::{Env, LaneId};
 use crate::services::messages::ending::Ending;
 use crate::services::plan::pools::{Spread, WhileFailing};
-use crate::services::policy::Outcome;
 use crate::services::runtime::caller::Caller;
 
 impl Caller {

@@ -1,5 +1,6 @@
 //! The calls, messages and timers that change a caller's pools.
 
+use sim_core::policy::{Outcome, Token};
 use sim_core::{Peer, Time};
 
 use super::lane::{State, Waiter};
@@ -8,7 +9,6 @@ use crate::services::messages::address::{Port, Socket};
 use crate::services::messages::ending::Ending;
 use crate::services::messages::{Baggage, Message};
 use crate::services::plan::pools::WhileFailing;
-use crate::services::policy::{Outcome, Token};
 use crate::services::runtime::caller::{Caller, End, OutgoingAttempt};
 
 impl Caller {

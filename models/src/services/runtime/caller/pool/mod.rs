@@ -7,6 +7,7 @@ mod events;
 mod lane;
 mod settling;
 
+use sim_core::policy::{Outcome, Token};
 use sim_core::records::series::Series;
 use sim_core::{Peer, Time};
 
@@ -15,7 +16,6 @@ use crate::services::messages::{Ctx, Message};
 use crate::services::plan::names::intern;
 use crate::services::plan::pools::{PoolRules, Spread};
 use crate::services::plan::{Part, Plan};
-use crate::services::policy::{Outcome, Token};
 use crate::services::runtime::timers::Timers;
 use lane::{Connection, Lane, State, Waiter};
 

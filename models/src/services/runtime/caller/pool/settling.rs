@@ -1,5 +1,6 @@
 //! Carries out the steps of the lanes that an event has changed.
 
+use sim_core::policy::Outcome;
 use sim_core::{SimDuration, Time};
 
 use super::lane::{Connection, Lane, State, Step, Waiter};
@@ -9,7 +10,6 @@ use crate::services::messages::address::Port;
 use crate::services::messages::ending::Ending;
 use crate::services::plan::PartKind;
 use crate::services::plan::pools::{Spread, WhileFailing};
-use crate::services::policy::Outcome;
 use crate::services::runtime::caller::{Caller, Way};
 use crate::services::runtime::timers::Wake;
 

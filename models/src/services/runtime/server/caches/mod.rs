@@ -2,6 +2,7 @@
 
 mod background_work;
 
+use sim_core::policy::Outcome;
 use sim_core::policy::coalesce::Coalesce;
 use sim_core::{SimDuration, Time};
 
@@ -10,7 +11,6 @@ use super::{Env, Server};
 use crate::services::messages::Baggage;
 use crate::services::plan::Program;
 use crate::services::plan::audit::CacheEvent;
-use crate::services::policy::Outcome;
 use crate::services::policy::cache::{Cache, Lookup};
 use background_work::DirtyKeys;
 

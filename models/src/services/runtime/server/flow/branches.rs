@@ -4,9 +4,9 @@
 //! and otherwise takes the first that becomes free. Branches therefore never starve for the workers of their parents.
 
 use sim_core::Time;
+use sim_core::policy::Outcome;
 
 use super::{Frame, emit_span};
-use crate::services::policy::Outcome;
 use crate::services::runtime::server::local_jobs::{LocalJob, Starter};
 use crate::services::runtime::server::{Env, Server};
 use crate::services::settings::Threads;

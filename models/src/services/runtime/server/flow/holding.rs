@@ -1,12 +1,12 @@
 //! The steps `Hold` and `Lock`: a job claims a resource, waits for the grant, and withdraws its claim at the end.
 
+use sim_core::policy::Outcome;
 use sim_core::{SimDuration, Time};
 
 use super::{Frame, emit_span};
 use crate::services::messages::Message;
 use crate::services::plan::program::Wanted;
 use crate::services::plan::resources::{Admission, Claim, LineId, Session, Ticket};
-use crate::services::policy::Outcome;
 use crate::services::runtime::server::{Env, Server};
 use crate::services::runtime::timers::Wake;
 use crate::services::settings::resources::LockMode;

@@ -12,13 +12,13 @@ mod saga;
 
 use std::collections::VecDeque;
 
+use sim_core::policy::Outcome;
 use sim_core::{Ratio, SimDuration, Time, TraceSpan};
 
 use super::job::Job;
 use super::{Env, Server};
 use crate::services::plan::program::Control;
 use crate::services::plan::resources::Session;
-use crate::services::policy::Outcome;
 use crate::services::runtime::timers::Wake;
 use crate::services::settings::flow::pick;
 use branches::{Fork, Join, KeyLoop};

@@ -4,10 +4,10 @@
 //! The saga's state is in memory. It outlives a cancelled request, but not the process.
 
 use sim_core::Time;
+use sim_core::policy::Outcome;
 
 use super::Frame;
 use crate::services::plan::program::{Control, Op, Program, StageCode};
-use crate::services::policy::Outcome;
 use crate::services::runtime::server::local_jobs::{LocalJob, Starter};
 use crate::services::runtime::server::{Env, Server};
 

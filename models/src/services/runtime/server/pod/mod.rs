@@ -6,6 +6,7 @@ mod resources;
 use std::hint::cold_path;
 
 use sim_core::observers::recording::StateSnapshot;
+use sim_core::policy::Outcome;
 use sim_core::{SimDuration, Time};
 
 use super::lifecycle::Stage;
@@ -14,7 +15,6 @@ use super::{Env, Server};
 use crate::services::messages::Route;
 use crate::services::plan::names::intern;
 use crate::services::plan::platform::endpoints::Endpoints;
-use crate::services::policy::Outcome;
 use crate::services::runtime::platform::kubelet::{BackOff, KubeletEvent, ProbeKind, Prober};
 use crate::services::runtime::timers::Wake;
 use probes::{own_request, probe};

@@ -3,13 +3,13 @@
 mod leasing;
 mod periodic;
 
+use sim_core::policy::Outcome;
 use sim_core::records::audit::{FactKind, Subject};
 
 use super::{Env, Server};
 use crate::services::plan::transactions::TransactionOp;
 use crate::services::plan::transactions::effects::Application;
 use crate::services::plan::transactions::leases::Access;
-use crate::services::policy::Outcome;
 use leasing::HeldLease;
 use periodic::PeriodicJob;
 

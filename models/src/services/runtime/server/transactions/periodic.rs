@@ -5,13 +5,13 @@
 
 use std::collections::VecDeque;
 
+use sim_core::policy::Outcome;
 use sim_core::records::audit::Subject;
 use sim_core::{SimDuration, Time};
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::services::messages::Baggage;
 use crate::services::plan::transactions::outbox::Row;
-use crate::services::policy::Outcome;
 use crate::services::runtime::server::deferred::Deferred;
 use crate::services::runtime::server::lifecycle::ProcessState;
 use crate::services::runtime::server::local_jobs::{LocalJob, Starter};
