@@ -202,6 +202,26 @@ fn what_does_not_fit_a_cluster_is_told() {
 }
 
 #[test]
+fn an_error_names_the_innermost_field() {
+    let store = |store: &str| {
+        let users = r#"users: (calls: [(to: "db")])"#;
+        format!(
+            r#"(description: "", model: Service({users}, stores: {{"db": {store}}}), run: (duration: "1s"))"#
+        )
+    };
+    let part = r#"Mixture([(1, Fixed("1ms")), (1, Uniform(min: "2ms", max: "1ms"))])"#;
+    for (text, path) in [
+        (GOOD.replace("\"200us\"", part), "network.topology.within_zone.latency.Mixture[1][1].Uniform"),
+        (GOOD.replace("Isolate", "Groups([[\"n0\"]])"), "faults[0].fault.shape.Groups"),
+        (store(r#"(nodes: 4, model: Replication(loop_wait: "0s"))"#), r#"stores["db"].model.loop_wait"#),
+        (store("(nodes: 1, model: Replication())"), r#"stores["db"].nodes"#),
+    ] {
+        let message = message(&text, &[]);
+        assert!(message.lines().any(|line| line.contains("field: ") && line.ends_with(path)), "{message}");
+    }
+}
+
+#[test]
 fn overrides_reach_everything() {
     let set = |lines: &[&str]| {
         let lines: Vec<String> = lines.iter().map(ToString::to_string).collect();

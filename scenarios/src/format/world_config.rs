@@ -410,10 +410,10 @@ fn validate_run(scenario: &Scenario) -> Result<(), ConfigError> {
 
 /// Validates a check's bounds and metric name.
 fn validate_bounds(check: &CheckSpec) -> Result<(), InvalidSetting> {
-    let plain = |message: &str| Err(ConfigError::new("", message).into());
+    let fail = |path: &str, message: &str| Err(ConfigError::new(path, message).into());
     match check {
         CheckSpec::Metric(_, min, max) if !(min.is_finite() && max.is_finite() && min <= max) => {
-            plain("use two finite numbers, the minimum first")
+            fail("Metric", "use two finite numbers, the minimum first")
         }
         CheckSpec::Metric(name, ..) if !metric::is_known(name) => {
             let names: Vec<_> = metric::all().map(|metric| metric.name.to_string()).collect();
@@ -423,16 +423,21 @@ fn validate_bounds(check: &CheckSpec) -> Result<(), InvalidSetting> {
         CheckSpec::Metric(name, ..)
             if metric::quantity(name).is_some_and(|own| own.scope == declaration::Scope::Study) =>
         {
-            plain("only `compare`, `sweep` and `capacity` measure this metric; use the check `Objective`")
+            fail(
+                "Metric",
+                "only `compare`, `sweep` and `capacity` measure this metric; use the check `Objective`",
+            )
         }
-        CheckSpec::Count(_, min, max) if min > max => plain("the minimum is greater than the maximum"),
+        CheckSpec::Count(_, min, max) if min > max => {
+            fail("Count", "the minimum is greater than the maximum")
+        }
         CheckSpec::Share { from, until, min, max } if from >= until || min > max => {
-            plain("`from` must be before `until`, and `min` must not exceed `max`")
+            fail("Share", "`from` must be before `until`, and `min` must not exceed `max`")
         }
         _ if check.promise().is_some_and(|(_, within)| within == SimDuration::ZERO) => {
-            plain("progress takes time; use a deadline above 0")
+            fail("", "progress takes time; use a deadline above 0")
         }
-        CheckSpec::Own(custom) => custom.validate().or_else(|reason| plain(&reason)),
+        CheckSpec::Own(custom) => custom.validate().or_else(|reason| fail("", &reason)),
         _ => Ok(()),
     }
 }

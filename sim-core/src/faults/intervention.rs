@@ -7,6 +7,7 @@
 use std::fmt;
 
 use crate::types::config_error::{ConfigError, InvalidSetting};
+use crate::types::peer::Peer;
 use crate::types::vocabulary::ANY_KIND;
 use serde::{Deserialize, Serialize};
 
@@ -189,46 +190,7 @@ impl Change {
     /// # Errors
     /// Returns the first invalid field, the reason, and the valid names for that field.
     pub fn validate(&self, names: &Names, kinds: &[&str], faults: &[u32]) -> Result<(), InvalidSetting> {
-        let invalid =
-            |field, message: String, names| InvalidSetting { error: ConfigError::new(field, message), names };
-        let peer = |field, name: &str| match names.peer(name) {
-            Some(peer) => Ok(peer),
-            None => Err(invalid(
-                field,
-                unknown_name_error("node or client", name, &names.nodes),
-                names.nodes.clone(),
-            )),
-        };
-        if let Some((from, to, kind, number)) = self.message() {
-            let (sender, receiver) = (peer("from", from)?, peer("to", to)?);
-            let known: Vec<String> = match (sender.is_client(), receiver.is_client()) {
-                (true, true) => {
-                    return Err(invalid(
-                        "to",
-                        "clients send messages to nodes only".into(),
-                        names.nodes.clone(),
-                    ));
-                }
-                (true, false) => vec!["request".into()],
-                (false, true) => vec!["reply".into()],
-                (false, false) => kinds.iter().map(|kind| (*kind).to_string()).collect(),
-            };
-            if sender == receiver {
-                return Err(invalid("to", "no link leads from a node to itself".into(), names.nodes.clone()));
-            }
-            if !known.iter().any(|known_kind| known_kind == kind || known_kind == ANY_KIND) {
-                return Err(invalid("kind", format!("{from} sends {to} no \"{kind}\" messages"), known));
-            }
-            if number == 0 {
-                return Err(invalid("number", "messages are numbered from 1".into(), Vec::new()));
-            }
-            let by_connection = sender.is_client() || receiver.is_client();
-            if by_connection && matches!(self, Change::Duplicate { .. }) {
-                let reason =
-                    "a connection delivers requests and replies once; choose a message between nodes";
-                return Err(invalid("kind", reason.into(), Vec::new()));
-            }
-        }
+        self.validate_message(names, kinds)?;
         let fault_line = |field, id: &u32| {
             let known: Vec<String> = faults.iter().map(u32::to_string).collect();
             let there_are = if known.is_empty() { "none".into() } else { known.join(", ") };
@@ -252,7 +214,7 @@ impl Change {
                 wrong(unknown_name_error("node", name, &names.nodes), names.nodes.clone())
             }
             Entity::Link(from, to) => {
-                let (from, to) = (peer("entity", from)?, peer("entity", to)?);
+                let (from, to) = (peer(names, "entity", from)?, peer(names, "entity", to)?);
                 if from == to || from.is_client() && to.is_client() {
                     return wrong("no link connects these two".into(), names.nodes.clone());
                 }
@@ -265,4 +227,42 @@ impl Change {
             _ => Ok(()),
         }
     }
+
+    fn validate_message(&self, names: &Names, kinds: &[&str]) -> Result<(), InvalidSetting> {
+        let Some((from, to, kind, number)) = self.message() else { return Ok(()) };
+        let (sender, receiver) = (peer(names, "from", from)?, peer(names, "to", to)?);
+        let known: Vec<String> = match (sender.is_client(), receiver.is_client()) {
+            (true, true) => {
+                return Err(invalid("to", "clients send messages to nodes only".into(), names.nodes.clone()));
+            }
+            (true, false) => vec!["request".into()],
+            (false, true) => vec!["reply".into()],
+            (false, false) => kinds.iter().map(|kind| (*kind).to_string()).collect(),
+        };
+        if sender == receiver {
+            return Err(invalid("to", "no link leads from a node to itself".into(), names.nodes.clone()));
+        }
+        if !known.iter().any(|known_kind| known_kind == kind || known_kind == ANY_KIND) {
+            return Err(invalid("kind", format!("{from} sends {to} no \"{kind}\" messages"), known));
+        }
+        if number == 0 {
+            return Err(invalid("number", "messages are numbered from 1".into(), Vec::new()));
+        }
+        let by_connection = sender.is_client() || receiver.is_client();
+        if by_connection && matches!(self, Change::Duplicate { .. }) {
+            let reason = "a connection delivers requests and replies once; choose a message between nodes";
+            return Err(invalid("kind", reason.into(), Vec::new()));
+        }
+        Ok(())
+    }
+}
+
+fn invalid(field: &str, message: String, names: Vec<String>) -> InvalidSetting {
+    InvalidSetting { error: ConfigError::new(field, message), names }
+}
+
+fn peer(names: &Names, field: &str, name: &str) -> Result<Peer, InvalidSetting> {
+    let unknown =
+        || invalid(field, unknown_name_error("node or client", name, &names.nodes), names.nodes.clone());
+    names.peer(name).ok_or_else(unknown)
 }

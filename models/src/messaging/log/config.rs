@@ -237,7 +237,7 @@ impl PartitionedLog {
                 "the maximum for all topics",
             ),
             ("replication_factor", replicas, self.brokers(nodes), "the number of brokers among the nodes"),
-            ("min_insync_replicas", self.min_insync_replicas, replicas, "the replication factor"),
+            ("min_insync_replicas", self.min_insync_replicas, replicas, "the value of replication_factor"),
             ("max_in_flight", self.max_in_flight, 1_000, "the maximum"),
             ("batch_size", self.batch_size, 1_000_000, "the maximum"),
         ];

@@ -40,6 +40,11 @@ impl Kafka {
         if let Some(found) = self.flush_messages.filter(|messages| *messages != 1) {
             return fail("flush_messages", format!("only 1 is modeled, found {found}; use 1 or omit it"));
         }
+        let (replicas, found) = (self.default_replication_factor, self.min_insync_replicas);
+        if replicas > 0 && !(1..=replicas).contains(&found) {
+            let range = format!("1 to {replicas} (the value of default_replication_factor)");
+            return fail("min_insync_replicas", format!("expected {range}, found {found}"));
+        }
         self.log().check(nodes).map_err(|ConfigError { path, message }| {
             let (prefix, field) = path.split_at(path.rfind('.').map_or(0, |dot| dot + 1));
             let renamed = FIELD_NAMES.iter().find(|(base, _)| *base == field);

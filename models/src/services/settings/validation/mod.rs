@@ -92,18 +92,7 @@ impl Service {
             self.check_service(&path, name, spec)?;
         }
         self.check_topics()?;
-        for (name, spec) in &self.stores {
-            let path = format!("stores[\"{name}\"]");
-            if name == "users" || self.topics.contains_key(name) {
-                return refuse(path, "this name is taken");
-            }
-            if spec.nodes == 0 {
-                return refuse(format!("{path}.nodes"), "at least 1");
-            }
-            let of_model = |error: ConfigError| refuse(format!("{path}.model"), error.to_string());
-            spec.model.check(&spec.machines()).or_else(of_model)?;
-            connections::check_store(&path, spec)?;
-        }
+        self.check_stores()?;
         self.check_transactions()?;
         self.check_connections()?;
         self.check_prices()?;
@@ -121,6 +110,27 @@ impl Service {
         }
         if cluster.nodes != self.nodes() {
             return self.size_mismatch(cluster);
+        }
+        Ok(())
+    }
+
+    fn check_stores(&self) -> Result<(), ConfigError> {
+        for (name, spec) in &self.stores {
+            let path = format!("stores[\"{name}\"]");
+            if name == "users" || self.topics.contains_key(name) {
+                return refuse(path, "this name is taken");
+            }
+            if spec.nodes == 0 {
+                return refuse(format!("{path}.nodes"), "at least 1");
+            }
+            spec.model.check(&spec.machines()).map_err(|error| {
+                match error.path.strip_prefix("cluster.") {
+                    // A store is its model's cluster.
+                    Some(field) => ConfigError::new(format!("{path}.{field}"), error.message),
+                    None => error.within(&format!("{path}.model")),
+                }
+            })?;
+            connections::check_store(&path, spec)?;
         }
         Ok(())
     }
