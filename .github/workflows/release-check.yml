@@ -19,13 +19,13 @@ jobs:
     timeout-minutes: 60
     # The parts install Debian's packages. The supervisor needs `personality`, and Slurm needs namespaces.
     container:
-      image: rust:1.95.0-bookworm
+      image: rust:1.100.1-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: 20
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v3
       - run: rustup component add clippy rustfmt
       - run: cargo xtask release-check ${{ matrix.part }}

@@ -42,7 +42,6 @@ use crate::out_dir::{deferred_errors, target};
 use crate::terminal::dev_build;
 
 /// Parses this process's arguments and runs the command. Add custom models with [`add!`](crate::add) first.
-#[must_use]
 pub fn command_line() -> ExitCode {
     if !cfg!(windows) {
         return run_command();

@@ -1,6 +1,6 @@
 //! Writes test results as JUnit XML, which CI systems and graders read.
 
-use maud::{PreEscaped, html};
+use maud::{Html, html};
 use output::Target;
 use reports::draw::markup;
 
@@ -31,7 +31,7 @@ pub fn write(file: &Target, suites: &[TestSuite]) -> Result<(), CliError> {
     let tests: usize = suites.iter().map(|suite| suite.cases.len()).sum();
     let failures: usize = suites.iter().map(TestSuite::failures).sum();
     let document = html! {
-        (PreEscaped("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"))
+        (Html::from_already_escaped_const("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"))
         testsuites tests=(tests) failures=(failures) {
             @for suite in suites {
                 "\n  "

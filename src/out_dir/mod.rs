@@ -191,7 +191,7 @@ fn write_recorded(
     let replay = command("replay", &loaded.name, &loaded.overrides, outcome.record.seed);
     // `as_expected` stays unknown if the scenario's expectation is about most runs, because a single run cannot decide
     // that.
-    let as_expected = Some(outcome.as_expected).filter(|_| outcome.rare_pass_note(loaded).is_none());
+    let as_expected = outcome.rare_pass_note(loaded).is_none().then_some(outcome.as_expected);
     let checks = outcome.checks.into_iter();
     let stored = StoredRun {
         schema: 1,

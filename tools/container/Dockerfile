@@ -1,7 +1,7 @@
 # Squall for Linux, with the runtimes of its tutorials. compose.yaml has the permission that the supervisor needs.
 # Debian removes old versions of its packages, so none is pinned.
 # hadolint global ignore=DL3008
-FROM rust:1.95-bookworm AS build
+FROM rust:1.100-bookworm AS build
 RUN apt-get update && apt-get install --yes --no-install-recommends nodejs python3-pip python3-venv xz-utils
 WORKDIR /source
 COPY . .

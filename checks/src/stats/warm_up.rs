@@ -42,7 +42,7 @@ pub fn steady_state(record: &Record) -> Option<SteadyState> {
     let mut latencies: Vec<(Time, f64)> = Vec::with_capacity(record.history.entries.len());
     latencies.extend(ok.map(|entry| (entry.invoked, entry.completed.since(entry.invoked).0 as f64 / 1e6)));
     latencies.sort_by_key(|(at, _)| *at);
-    let groups = latencies.chunks_exact(GROUP);
+    let groups = latencies.as_chunks::<GROUP>().0.iter();
     let values: Vec<f64> =
         groups.map(|group| group.iter().map(|(_, ms)| ms).sum::<f64>() / GROUP as f64).collect();
     if values.len() < VALUES_MIN {

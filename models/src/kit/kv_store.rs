@@ -90,7 +90,8 @@ impl KvStore {
             return asked.then(|| self.read(operation));
         }
         if !self.deduplicates {
-            return Some(self.write(operation).to_answer()).filter(|_| asked);
+            let answer = self.write(operation).to_answer();
+            return asked.then_some(answer);
         }
         let process = u64::from(command.process);
         if let Some(session) = self.sessions.get(process)

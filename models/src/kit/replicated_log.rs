@@ -168,7 +168,7 @@ impl Log {
 /// Returns the highest index that at least `count` of the `indexes` have reached, or `None` if there are fewer. `count`
 /// must not be zero.
 pub(crate) fn reached_by(count: usize, indexes: impl Iterator<Item = u64>) -> Option<u64> {
-    let mut indexes: SmallVec<[u64; 8]> = indexes.collect();
+    let mut indexes: SmallVec<u64, 8> = indexes.collect();
     indexes.sort_unstable();
     indexes.get(indexes.len().checked_sub(count)?).copied()
 }

@@ -47,12 +47,11 @@ impl Period {
     }
 
     fn cut(&mut self, groups: &[Vec<Peer>]) {
-        let size = self.is_cut.len();
         let group_of = |node: usize| groups.iter().position(|group| group.contains(&Peer::node(node as u32)));
-        for one in 0..size {
-            for other in 0..size {
+        for (one, row) in self.is_cut.iter_mut().enumerate() {
+            for (other, is_cut) in row.iter_mut().enumerate() {
                 if let (Some(first), Some(second)) = (group_of(one), group_of(other)) {
-                    self.is_cut[one][other] |= first != second;
+                    *is_cut |= first != second;
                 }
             }
         }

@@ -98,7 +98,7 @@ function Player({ page, isWide, isStoryBeside }: { page: LecturePage; isWide: bo
   };
   useKeys(page, hands, () => explain(!isOpen));
   return (
-    <div class="l-shell" style={{ fontSize: em }} data-scene={page.viewName} aria-busy={host.news.doing !== ''}>
+    <div class="l-shell" style={{ fontSize: `${em}px` }} data-scene={page.viewName} aria-busy={host.news.doing !== ''}>
       <Head page={page} isOpen={isOpen} explain={explain}>
         {header && (
           <button

@@ -46,6 +46,7 @@ class Recorder {
    * @param {RegExp} pattern
    */
   async stepTo(pattern, restMs = 800) {
+    /** @type {(string | null)[]} */
     const captions = [];
     while (!pattern.test(captions.at(-1) ?? '')) {
       assert.ok(captions.length < STEPS_MAX, `no caption matches ${pattern}:\n${captions.join('\n')}`);

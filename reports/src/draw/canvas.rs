@@ -7,7 +7,7 @@
 //! The output uses presentation attributes instead of a style sheet, so slide tools and editors render it as browsers
 //! do. Gradients, scripts and external references are not supported.
 
-use maud::{Markup, Render, html};
+use maud::{Html, html};
 
 use crate::draw::markup;
 use crate::draw::number::coordinate;
@@ -21,7 +21,8 @@ use crate::draw::style::{SLIDE_WIDTH, WIDTH};
 pub struct Canvas {
     name: String,
     width: f64,
-    body: Markup,
+    /// The elements so far, already escaped.
+    body: String,
     hatches: Vec<(Hatch, Color, Color)>,
 }
 
@@ -46,7 +47,7 @@ impl Canvas {
         let safe = |c: char| if c.is_ascii_alphanumeric() { c } else { '-' };
         let suffix = if width <= SLIDE_WIDTH { "-narrow" } else { "" };
         let name = name.chars().map(safe).chain(suffix.chars()).collect();
-        Canvas { name, width, body: Markup::default(), hatches: Vec::new() }
+        Canvas { name, width, body: String::new(), hatches: Vec::new() }
     }
 
     /// Returns the width in pixels.
@@ -58,7 +59,7 @@ impl Canvas {
     /// Places the finished SVG of another canvas.
     #[cfg(feature = "pictures")]
     pub(crate) fn embed(&mut self, (x, y): (f64, f64), svg: &str) {
-        self.push(html! { g transform={ "translate(" (coordinate(x)) " " (coordinate(y)) ")" } { (maud::PreEscaped(svg)) } });
+        self.push(html! { g transform={ "translate(" (coordinate(x)) " " (coordinate(y)) ")" } { (Html::from_already_escaped(svg.to_string())) } });
     }
 
     /// Draws a rectangle, unless its area is zero.
@@ -141,13 +142,14 @@ impl Canvas {
     pub fn with_tooltip(&mut self, tip: &str, draw: impl FnOnce(&mut Canvas)) {
         let before = std::mem::take(&mut self.body);
         draw(self);
-        let inside = std::mem::replace(&mut self.body, before);
+        let inside = Html::from_already_escaped(std::mem::replace(&mut self.body, before));
         self.push(html! { g { title { (tip) } (inside) } });
     }
 
     /// Appends an element on a line of its own.
-    fn push(&mut self, element: Markup) {
-        html! { (element) "\n" }.render_to(&mut self.body.0);
+    fn push(&mut self, element: Html) {
+        self.body.push_str(&element.into_string());
+        self.body.push('\n');
     }
 
     /// The value of a `fill` attribute. Registers the pattern of a hatch at its first use.
@@ -189,14 +191,14 @@ impl Canvas {
                     "\n"
                 }
                 rect width=(w) height=(h) fill=(PAPER.to_string()) {} "\n"
-                (self.body)
+                (Html::from_already_escaped(self.body))
             }
             "\n"
         })
     }
 }
 
-fn pattern(id: &str, (hatch, ink, ground): (Hatch, Color, Color)) -> Markup {
+fn pattern(id: &str, (hatch, ink, ground): (Hatch, Color, Color)) -> Html {
     let lines = match hatch {
         Hatch::Rising => "M-2 2L2 -2M0 8L8 0M6 10L10 6",
         Hatch::Falling => "M-2 6L2 10M0 0L8 8M6 -2L10 2",

@@ -1,7 +1,7 @@
 //! The fleet report: an HTML summary of the runs and failures of simulation jobs on a compute cluster, by day and by
 //! commit.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use sim_core::types::number::counted;
 
 use crate::draw::number::whole as grouped;
@@ -62,7 +62,7 @@ pub fn fleet_page(fleet: &Fleet) -> String {
     page(title, body)
 }
 
-fn failure_section(failure: &FleetFailure) -> Markup {
+fn failure_section(failure: &FleetFailure) -> Html {
     html! {
         section {
             h2 { (failure.cause) }

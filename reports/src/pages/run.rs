@@ -8,7 +8,7 @@ use checks::metric::availability::in_flight::outcomes;
 use checks::metric::declaration::Kind;
 use checks::metric::kind;
 use checks::verdict::{Verdict, Witness};
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use sim_core::observers::recording::NODES_MAX;
 use sim_core::records::Record;
 use sim_core::types::number::counted;
@@ -45,7 +45,7 @@ pub fn run_page(run: &Run<'_>, pictures: &[Picture]) -> String {
 }
 
 /// Renders the run's summary and key moments as static HTML, in place of the player.
-fn summary_html(run: &Run<'_>) -> Markup {
+fn summary_html(run: &Run<'_>) -> Html {
     let story = story(run, None);
     let moment = |moment: &Moment| vec![instant(moment.at.0, run.record.ended.0), moment.text.clone()];
     let moments: Vec<Vec<String>> = story.moments.iter().map(moment).collect();
@@ -54,12 +54,13 @@ fn summary_html(run: &Run<'_>) -> Markup {
 
 pub(crate) fn page_with_player(head: &str, player: &str, run: &Run<'_>, pictures: &[Picture]) -> String {
     // The `player` module has already escaped both strings, so they must not be escaped again.
-    let (head, player) = (PreEscaped(head.to_string()), PreEscaped(player.to_string()));
+    let (head, player) =
+        (Html::from_already_escaped(head.to_string()), Html::from_already_escaped(player.to_string()));
     html_document(&run_name(run.record), head, player, html! { div id="report" { (report(run, pictures)) } })
 }
 
 /// Renders the report body: verdict, charts and tables.
-fn report(run: &Run<'_>, pictures: &[Picture]) -> Markup {
+fn report(run: &Run<'_>, pictures: &[Picture]) -> Html {
     let record = run.record;
     let verdict = run.verdict();
     let expected = match (run.as_expected, verdict) {
@@ -123,12 +124,12 @@ pub(crate) fn exploration_page(
     page(&title, body)
 }
 
-pub(crate) fn page(title: &str, body: Markup) -> String {
-    html_document(title, Markup::default(), Markup::default(), body)
+pub(crate) fn page(title: &str, body: Html) -> String {
+    html_document(title, Html::default(), Html::default(), body)
 }
 
 /// Builds a complete HTML document. `head` is appended to `<head>`, and `above` is full-width content before `<main>`.
-fn html_document(title: &str, head: Markup, above: Markup, body: Markup) -> String {
+fn html_document(title: &str, head: Html, above: Html, body: Html) -> String {
     markup::finish(html! {
         (DOCTYPE)
         html lang="en" {
@@ -137,7 +138,7 @@ fn html_document(title: &str, head: Markup, above: Markup, body: Markup) -> Stri
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 meta name="color-scheme" content="light dark";
                 title { (title) " · Squall" }
-                style { (PreEscaped(STYLE)) }
+                style { (Html::from_already_escaped_const(STYLE)) }
                 (head)
             }
             body { (above) main { (body) } }
@@ -147,12 +148,12 @@ fn html_document(title: &str, head: Markup, above: Markup, body: Markup) -> Stri
 }
 
 /// The command that repeats a run or a campaign; nothing if `command` is empty.
-pub(crate) fn replay_command(command: &str) -> Markup {
+pub(crate) fn replay_command(command: &str) -> Html {
     html! { @if !command.is_empty() { p { "Reproduce: " code { (command) } } } }
 }
 
 /// Embeds each chart as a `<figure>`. If `narrow` has a narrow-screen version under the same name, embeds that too.
-pub(crate) fn figures<'a>(pictures: impl IntoIterator<Item = &'a Picture>, narrow: &[Picture]) -> Markup {
+pub(crate) fn figures<'a>(pictures: impl IntoIterator<Item = &'a Picture>, narrow: &[Picture]) -> Html {
     html! {
         @for (name, svg) in pictures {
             (figure(svg, narrow.iter().find(|(other, _)| other == name).map(|(_, svg)| svg.as_str())))
@@ -161,23 +162,23 @@ pub(crate) fn figures<'a>(pictures: impl IntoIterator<Item = &'a Picture>, narro
 }
 
 /// Embeds a chart and its larger-text variant for narrow screens. Both are finished SVG from a canvas.
-fn figure(wide: &str, narrow: Option<&str>) -> Markup {
+fn figure(wide: &str, narrow: Option<&str>) -> Html {
     let Some(narrow) = narrow.filter(|narrow| *narrow != wide) else {
-        return html! { figure { (PreEscaped(wide)) } };
+        return html! { figure { (Html::from_already_escaped(wide.to_string())) } };
     };
-    html! { figure { div.wide { (PreEscaped(wide)) } div.narrow { (PreEscaped(narrow)) } } }
+    html! { figure { div.wide { (Html::from_already_escaped(wide.to_string())) } div.narrow { (Html::from_already_escaped(narrow.to_string())) } } }
 }
 
-fn figure_table(figures: &FigureTable) -> Markup {
+fn figure_table(figures: &FigureTable) -> Html {
     let (first, rest) = figures.title.split_at(1);
     let numbers: Vec<usize> = (1..figures.head.len()).collect();
     table(&(first.to_uppercase() + rest), figures.head, &figures.rows, &numbers)
 }
 
 /// Renders a titled table, or nothing if `rows` is empty. `numbers` lists the indexes of numeric columns.
-pub(crate) fn table(title: &str, head: &[&str], rows: &[Vec<String>], numbers: &[usize]) -> Markup {
+pub(crate) fn table(title: &str, head: &[&str], rows: &[Vec<String>], numbers: &[usize]) -> Html {
     if rows.is_empty() {
-        return Markup::default();
+        return Html::default();
     }
     let class = |column: usize| numbers.contains(&column).then_some("n");
     html! {
@@ -212,7 +213,7 @@ fn conclusion(run: &Run<'_>) -> String {
     }
 }
 
-fn run_details(record: &Record) -> Markup {
+fn run_details(record: &Record) -> Html {
     let (ok, failed, unknown) = outcomes(record);
     let operations = format!("{} ok, {} failed, {} unknown", grouped(ok), grouped(failed), grouped(unknown));
     let mut rows = vec![
@@ -239,10 +240,10 @@ fn run_details(record: &Record) -> Markup {
 }
 
 /// Renders each check's verdict, with a step-by-step explanation of each violation.
-fn checks(run: &Run<'_>) -> Markup {
+fn checks(run: &Run<'_>) -> Html {
     let record = run.record;
     if record.violation.is_none() && run.findings.is_empty() {
-        return Markup::default();
+        return Html::default();
     }
     let case = ViolationContext::for_run(record);
     let items = html! {
@@ -267,7 +268,7 @@ fn checks(run: &Run<'_>) -> Markup {
 }
 
 /// Renders a violation's headline, the steps of its explanation, and the operations that prove it.
-fn witness_story(witness: &Witness, case: &ViolationContext<'_>) -> Markup {
+fn witness_story(witness: &Witness, case: &ViolationContext<'_>) -> Html {
     let (exhibits, more) = witness_operations(witness, case);
     html! {
         (witness.anomaly) ". " (witness.headline)
@@ -289,7 +290,7 @@ const METRIC_GROUPS: [(&str, &[Kind]); 6] = [
     ("Other metrics", &[]),
 ];
 
-fn metrics(metrics: &[(String, f64)]) -> Markup {
+fn metrics(metrics: &[(String, f64)]) -> Html {
     let group = |name: &str| {
         let named =
             kind(name).and_then(|own| METRIC_GROUPS.iter().position(|(_, kinds)| kinds.contains(&own)));
@@ -303,7 +304,7 @@ fn metrics(metrics: &[(String, f64)]) -> Markup {
     html! { @for table in METRIC_GROUPS.iter().enumerate().map(table_of) { (table) } }
 }
 
-fn faults(record: &Record) -> Markup {
+fn faults(record: &Record) -> Html {
     let end = end_ns(record);
     let row = |fault: &sim_core::records::Injection| {
         let until = match fault.until {
@@ -322,13 +323,13 @@ fn faults(record: &Record) -> Markup {
     table("Faults", &["from", "until", "fault", "on"], &rows, &[0, 1])
 }
 
-fn marks(record: &Record) -> Markup {
+fn marks(record: &Record) -> Html {
     let rows: Vec<Vec<String>> =
         record.marks.iter().map(|(name, count)| vec![name.clone(), grouped(*count)]).collect();
     table("Marks", &["mark", "count"], &rows, &[1])
 }
 
-fn network(record: &Record) -> Markup {
+fn network(record: &Record) -> Html {
     let counts = record.network;
     let all = [
         ("sent", counts.sent),

@@ -121,13 +121,10 @@ impl Hasher for ContentHasher {
         self.state
     }
     fn write(&mut self, bytes: &[u8]) {
-        let mut chunks = bytes.chunks_exact(8);
-        for chunk in &mut chunks {
-            let mut word = [0; 8];
-            word.copy_from_slice(chunk);
-            self.word(u64::from_le_bytes(word));
+        let (words, rest) = bytes.as_chunks();
+        for word in words {
+            self.word(u64::from_le_bytes(*word));
         }
-        let rest = chunks.remainder();
         if !rest.is_empty() {
             // A copy of unknown length would be a call of `memcpy`.
             let word = rest.iter().rfold(0, |word, byte| word << 8 | u64::from(*byte));

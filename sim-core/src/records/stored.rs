@@ -309,7 +309,7 @@ fn decode_measure(record: &mut Record, name: &str, series: &[Measure]) -> bool {
             EPOCH_NAME => {
                 record.epoch_name = EpochName::ALL.into_iter().find(|name| Some(*name as i64) == value)
             }
-            AUDIT => series.chunks_exact(3).for_each(|values| decode_fact(record, values)),
+            AUDIT => series.as_chunks::<3>().0.iter().for_each(|values| decode_fact(record, values)),
             _ => return false,
         }
     }

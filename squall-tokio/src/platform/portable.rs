@@ -22,8 +22,10 @@ thread_local! {
 
 /// A paused clock jumps to the next timer unless a blocking task is unfinished. So the loop gets one that never starts.
 pub(crate) fn build(builder: &mut Builder) -> io::Result<LocalEventLoop> {
-    let name = || if REFUSES_THREAD.take() { panic::resume_unwind(Box::new(())) } else { threads::announce() };
-    let event_loop = builder.start_paused(true).thread_name_fn(name).build_local_event_loop(LocalOptions::default())?;
+    let name =
+        || if REFUSES_THREAD.take() { panic::resume_unwind(Box::new(())) } else { threads::announce() };
+    let event_loop =
+        builder.start_paused(true).thread_name_fn(name).build_local_event_loop(LocalOptions::default())?;
     let _ = panic::catch_unwind(AssertUnwindSafe(|| {
         let _task = RefusedTask(&event_loop);
         panic::resume_unwind(Box::new(()));

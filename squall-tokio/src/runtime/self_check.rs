@@ -33,8 +33,8 @@ pub(super) fn require() {
     static BROKEN: LazyLock<Option<&str>> = LazyLock::new(broken_assumption);
     if let Some(assumption) = *BROKEN {
         panic!(
-            "squall-tokio assumes that {assumption}, which is false in this build. It is tested with Rust 1.95 and \
-             tokio 1.55: try `cargo update tokio --precise 1.55.0`, or the feature `portable`"
+            "squall-tokio assumes that {assumption}, which is false in this build. It is tested with Rust 1.100 and \
+             tokio 1.55: try `cargo update tokio --precise 1.55.1`, or the feature `portable`"
         );
     }
 }

@@ -121,7 +121,7 @@ impl Prober<'_, '_> {
         }
         let numbers = values.iter().map(|(number, _)| number.name.clone()).collect();
         self.samples.push(Sample { numbers, runs });
-        Ok(Some(answers).filter(|_| !self.campaign.is_stopped()))
+        Ok((!self.campaign.is_stopped()).then_some(answers))
     }
 }
 

@@ -64,8 +64,6 @@ enum Task {
     /// machine's binary of the same sources, to use instead of building one.
     Emulate(platforms::Options),
     /// Type-check and lint the code for other platforms
-    ///
-    /// Without rustup's standard library for a target, the task builds it from its source, and requires micromamba.
     Platforms {
         #[arg(value_enum, default_values_t = Target::OTHERS)]
         targets: Vec<Target>,

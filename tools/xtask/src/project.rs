@@ -58,11 +58,13 @@ pub fn require(program: &str, packages: &str) -> Result<()> {
         .with_context(|| format!("{program} is missing; on Debian, run: apt install {packages}"))
 }
 
-/// Returns whether the compiler has the standard library of a target, if need be from rustup.
-pub fn add_target(sh: &Shell, tuple: &str) -> bool {
-    let folder = cmd!(sh, "rustc --print target-libdir --target {tuple}").ignore_stderr().read();
-    folder.is_ok_and(|folder| Path::new(&folder).is_dir())
-        || cmd!(sh, "rustup target add {tuple}").ignore_stderr().run().is_ok()
+/// Adds the standard library of a target, unless the compiler has it.
+pub fn add_target(sh: &Shell, tuple: &str) -> Result<()> {
+    let folder = cmd!(sh, "rustc --print target-libdir --target {tuple}").read()?;
+    if !Path::new(&folder).is_dir() {
+        cmd!(sh, "rustup target add {tuple}").run()?;
+    }
+    Ok(())
 }
 
 /// The first line of the README that begins with `start`.

@@ -313,7 +313,7 @@ fn explain_return_path(seen: &ReadsFrom<'_>, order: &Order, edge: Edge, witness:
         let Some(path) = Searcher::new(&graph).path(*to, *from, usize::MAX, |_, _, _| true) else { continue };
         let label = |pair: &[u32]| {
             let labels = graph.labels(pair[0], pair[1]);
-            labels & labels.wrapping_neg()
+            labels.isolate_lowest_one()
         };
         // Merge consecutive session-order or real-time edges into one step.
         let mut steps: Vec<(u32, u32, u8)> = Vec::new();

@@ -111,7 +111,7 @@ fn count_missed(writes: &[Write], reads: &[StaleRead], ages: &mut [Age]) {
             let mut at = by_end[ended] + 1;
             while at < tree.len() {
                 tree[at] += 1;
-                at += at & at.wrapping_neg();
+                at += at.isolate_lowest_one();
             }
             ended += 1;
         }

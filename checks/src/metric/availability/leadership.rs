@@ -204,7 +204,7 @@ impl<'r> Leadership<'r> {
             }
             self.stalled.remove(&node);
             if self.is_current(node) {
-                self.regain(at, Some(node).filter(|_| self.is_sharded));
+                self.regain(at, self.is_sharded.then_some(node));
             }
         }
     }

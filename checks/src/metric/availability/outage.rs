@@ -69,7 +69,7 @@ pub fn longest_per_client(record: &Record) -> Vec<SimDuration> {
     for entry in &record.history.entries {
         let Some(index) = (entry.process as usize).checked_rem(invoked.len()) else { break };
         invoked[index].0.push(entry.invoked);
-        invoked[index].1.extend(Some(entry.completed).filter(|_| entry.is_ok()));
+        invoked[index].1.extend(entry.is_ok().then_some(entry.completed));
     }
     let last = record.history.entries.iter().map(|entry| entry.completed.min(record.ended)).max();
     let longest = |(invoked, mut served): (Vec<Time>, Vec<Time>)| {

@@ -23,7 +23,7 @@ fn hash(object: Object, cell: &Cell) -> u64 {
         let dot = version.stamp.dot;
         let words = [ring_position(object), version.stamp.at, u64::from(dot.node.raw()), dot.count];
         let mut bytes = [0; 32];
-        for (part, word) in bytes.chunks_exact_mut(8).zip(words) {
+        for (part, word) in bytes.as_chunks_mut::<8>().0.iter_mut().zip(words) {
             part.copy_from_slice(&word.to_le_bytes());
         }
         sum ^ xxh3_64(&bytes)

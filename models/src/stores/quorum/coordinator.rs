@@ -38,7 +38,7 @@ pub(super) struct PendingOp {
     /// Pairs of a replica considered down and its sloppy-quorum substitute.
     pub(super) stand_ins: Vec<(Peer, Peer)>,
     /// Versions returned by each replica.
-    pub(super) cells: SmallVec<[(Peer, Cell); 3]>,
+    pub(super) cells: SmallVec<(Peer, Cell), 3>,
     pub(super) merged: Cell,
     /// Whether the client has been sent a reply.
     done: bool,
@@ -145,7 +145,7 @@ impl QuorumNode {
 
     /// Selects the nodes to contact in this round. Rejects the request if too few nodes are considered up.
     fn select_targets(&mut self, number: OpId, op: &mut PendingOp, ctx: &mut Ctx<'_>) {
-        op.contacted = Peers::from_slice(&op.replicas);
+        op.contacted = Peers::from(op.replicas.as_slice());
         op.responded.clear();
         if op.round == Round::Write && !op.extra_replicas.is_empty() {
             op.contacted.extend(op.extra_replicas.iter().copied().filter(|node| !op.replicas.contains(node)));

@@ -101,7 +101,7 @@ impl QuorumNode {
             && !has_quorum
         {
             let others = self.fallbacks(op, down.len(), ctx);
-            op.contacted.extend_from_slice(&others);
+            op.contacted.extend_from_slice_copy(&others);
             op.stand_ins = down.into_iter().zip(others).collect();
         }
         self.is_quorum(op, op.level(), &op.contacted)

@@ -11,7 +11,7 @@ use super::config::Placement;
 use super::versions::Object;
 
 /// A short list of nodes, such as the replicas of a key.
-pub(super) type Peers = SmallVec<[Peer; 6]>;
+pub(super) type Peers = SmallVec<Peer, 6>;
 
 /// Number of keys, from 0, whose replicas a ring lists in advance. Workloads number their keys from 0, and the first
 /// are the most popular.
@@ -70,7 +70,7 @@ impl Ring {
             Placement::Copysets { scatter } => Preferred::Groups(copysets(&self.members, size, scatter)),
         };
         let mut ring = Ring { first, listed: Vec::new(), ..self };
-        if (1..=ring.members.len().min(Peers::new().inline_size())).contains(&size) {
+        if (1..=ring.members.len().min(Peers::inline_size())).contains(&size) {
             ring.listed = (0..LISTED_KEYS).map(|key| ring.preferred(Some(Key(key)), size)).collect();
         }
         ring
@@ -80,7 +80,7 @@ impl Ring {
     fn first(&self, from: u64) -> Peers {
         match &self.first {
             Preferred::None => Peers::new(),
-            Preferred::Groups(groups) => Peers::from_slice(&groups[(from % groups.len() as u64) as usize]),
+            Preferred::Groups(groups) => Peers::from(&groups[(from % groups.len() as u64) as usize][..]),
             Preferred::Random(count) => {
                 let mut chosen = Peers::new();
                 for i in 0_u64.. {
@@ -121,7 +121,7 @@ impl Ring {
     pub(super) fn preferred(&self, object: Object, count: usize) -> Peers {
         let listed = object.and_then(|key| self.listed.get(usize::try_from(key.0).ok()?));
         if let Some(nodes) = listed.filter(|nodes| nodes.len() == count) {
-            return Peers::from_slice(nodes);
+            return Peers::from(&nodes[..]);
         }
         let from = ring_position(object);
         let mut nodes = self.first(from);

@@ -207,7 +207,7 @@ impl Record {
 fn sample_all() {
     let mut waited = Duration::ZERO;
     loop {
-        let is_hasty = HASTE.fetch_update(Relaxed, Relaxed, |left| left.checked_sub(1)).is_ok();
+        let is_hasty = HASTE.try_update(Relaxed, Relaxed, |left| left.checked_sub(1)).is_ok();
         let pause = if is_hasty { GLANCES.1 } else { GLANCES.0 };
         std::thread::sleep(pause);
         waited += pause;

@@ -2,7 +2,7 @@
 //!
 //! The pages hold no runs, and share their scripts. All URLs are relative, so the files work at any path.
 
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use serde_json::Value;
 use squall_player::{COURSE_SCRIPT, COURSE_STYLE, FRAME, MODULES, STYLE};
 
@@ -52,7 +52,7 @@ impl CoursePages<'_> {
         ];
         let player = html! {
             div id="c-start" role="status" data-scenario=(self.scenario) {}
-            (PreEscaped(FRAME))
+            (Html::from_already_escaped_const(FRAME))
             (source::engine_element(self.build, self.engine))
         };
         files.push(self.page("index", &["player.js"], &player));
@@ -61,7 +61,7 @@ impl CoursePages<'_> {
         files
     }
 
-    fn page(&self, name: &str, scripts: &[&str], body: &Markup) -> (String, String) {
+    fn page(&self, name: &str, scripts: &[&str], body: &Html) -> (String, String) {
         let root = "../".repeat(name.matches('/').count());
         // The query keeps a browser from using the cached file of an earlier build.
         let asset = |file: &str| format!("{root}{file}?{}", self.build);

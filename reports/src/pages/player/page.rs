@@ -1,6 +1,6 @@
 //! Renders the player's section of a report: HTML, styles, scripts and the compressed run data.
 
-use maud::{PreEscaped, html};
+use maud::{Html, html};
 use squall_player::{FRAME, MODULES, STYLE};
 
 use super::document::Document;
@@ -30,17 +30,17 @@ pub fn head() -> String {
 pub(super) fn head_for(location: EngineLocation<'_>) -> String {
     let head = html! {
         meta http-equiv="Content-Security-Policy" content=(policy(location));
-        style id="p-style" { (PreEscaped(STYLE)) }
+        style id="p-style" { (Html::from_already_escaped_const(STYLE)) }
     };
     head.into_string()
 }
 
 pub(super) fn section(run: &Run<'_>, player: &Player<'_>) -> String {
     let section = html! {
-        (PreEscaped(FRAME))
-        script type="text/plain" id="run" { (PreEscaped(pack(&Document::of(run, player)))) }
+        (Html::from_already_escaped_const(FRAME))
+        script type="text/plain" id="run" { (Html::from_already_escaped(pack(&Document::of(run, player)))) }
         @if let Some(source) = player.source { (source::scripts(run, source, player.engine)) }
-        @for (_, module) in MODULES { script type="module" { (PreEscaped(module)) } }
+        @for (_, module) in MODULES { script type="module" { (Html::from_already_escaped_const(module)) } }
     };
     section.into_string()
 }

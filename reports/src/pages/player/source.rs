@@ -1,6 +1,6 @@
 //! Embeds a run's scenario and the WebAssembly engine, so that the player can rerun it in the browser.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Serialize;
 use squall_player::ENGINE;
 
@@ -54,7 +54,7 @@ struct Document<'a> {
 }
 
 /// Returns `<script>` elements that hold the scenario and, if available, the engine.
-pub(super) fn scripts(run: &Run<'_>, source: &Source<'_>, location: EngineLocation<'_>) -> Markup {
+pub(super) fn scripts(run: &Run<'_>, source: &Source<'_>, location: EngineLocation<'_>) -> Html {
     let record = run.record;
     let document = Document {
         name: &record.scenario,
@@ -70,7 +70,7 @@ pub(super) fn scripts(run: &Run<'_>, source: &Source<'_>, location: EngineLocati
 }
 
 /// Returns the element that holds the engine or names its place; nothing if there is no engine.
-pub(super) fn engine_element(build: &str, location: EngineLocation<'_>) -> Markup {
+pub(super) fn engine_element(build: &str, location: EngineLocation<'_>) -> Html {
     let engine = ENGINE.and_then(|engine| matching_engine(engine, build));
     html! {
         @match location {

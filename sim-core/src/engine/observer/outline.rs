@@ -134,7 +134,7 @@ impl Outlined<'_> {
     /// Passes on the outline of a step.
     #[inline(never)]
     pub fn step<N: EngineNode>(&mut self, step: &Step<'_, N>) {
-        let mut effects = SmallVec::<[EffectOutline<'_>; 16]>::new();
+        let mut effects = SmallVec::<EffectOutline<'_>, 16>::new();
         for effect in step.effects {
             if let Some(outline) = EffectOutline::of::<N>(effect) {
                 effects.push(outline);

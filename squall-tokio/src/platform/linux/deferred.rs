@@ -19,6 +19,7 @@ const WORD: usize = size_of::<usize>();
 /// A waker that differs from all others, because tokio does not add the same one twice.
 struct Probe;
 
+#[expect(clippy::manual_noop_waker, reason = "`Waker::noop` is the same waker each time")]
 impl Wake for Probe {
     fn wake(self: Arc<Probe>) {}
 }

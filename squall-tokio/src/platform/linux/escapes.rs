@@ -33,7 +33,6 @@ macro_rules! watch {
 
 watch! {
     fail(libc::EPERM);
-    open(path: Text, flags: c_int, mode: c_uint) -> c_int = opens(path, flags);
     open64(path: Text, flags: c_int, mode: c_uint) -> c_int = opens(path, flags);
     openat(folder: c_int, path: Text, flags: c_int, mode: c_uint) -> c_int = opens(path, flags);
     openat64(folder: c_int, path: Text, flags: c_int, mode: c_uint) -> c_int = opens(path, flags);
@@ -53,6 +52,14 @@ watch! {
     send(socket: c_int, bytes: Data, length: usize, flags: c_int) -> isize = sends();
     sendto(socket: c_int, bytes: Data, length: usize, flags: c_int, to: Data, size: c_uint) -> isize = sends();
     fork() -> c_int = Some((Kind::Process, "starts a real process".into()));
+}
+
+/// The compiler requires the C library's signature for this name. With 64 bits, it is the same function as `open64`.
+#[unsafe(no_mangle)]
+unsafe extern "C" fn open(path: Text, flags: c_int, mut rest: ...) -> c_int {
+    let has_mode = flags & libc::O_CREAT != 0 || flags & libc::O_TMPFILE == libc::O_TMPFILE;
+    // SAFETY: These are the caller's arguments, and open(2) requires a mode with those flags.
+    unsafe { open64(path, flags, if has_mode { rest.next_arg() } else { 0 }) }
 }
 
 watch! {
@@ -82,7 +89,16 @@ unsafe extern "C" fn statx(folder: c_int, path: Text, flags: c_int, mask: c_uint
         Process::current().escape(kind, action);
     }
     // SAFETY: These are the caller's arguments.
-    unsafe { libc::syscall(libc::SYS_statx, c_long::from(folder), path, c_long::from(flags), c_long::from(mask), result) as c_int }
+    unsafe {
+        libc::syscall(
+            libc::SYS_statx,
+            c_long::from(folder),
+            path,
+            c_long::from(flags),
+            c_long::from(mask),
+            result,
+        ) as c_int
+    }
 }
 
 #[unsafe(no_mangle)]
@@ -93,7 +109,12 @@ unsafe extern "C" fn exit(code: c_int) -> ! {
 
 /// A real thread starts even if it stops the run, because a failure would poison a library's shared pool for all runs.
 #[unsafe(no_mangle)]
-unsafe extern "C" fn pthread_create(id: *mut pthread_t, settings: *const pthread_attr_t, routine: Routine, data: *mut c_void) -> c_int {
+unsafe extern "C" fn pthread_create(
+    id: *mut pthread_t,
+    settings: *const pthread_attr_t,
+    routine: Routine,
+    data: *mut c_void,
+) -> c_int {
     type Start = (Routine, *mut c_void, Weak<Process>, Arc<()>);
     extern "C-unwind" fn tracked(start: *mut c_void) -> *mut c_void {
         // SAFETY: This is the box from below.
@@ -101,7 +122,16 @@ unsafe extern "C" fn pthread_create(id: *mut pthread_t, settings: *const pthread
         panics::adopt_thread(starter);
         routine(data)
     }
-    let create = |routine, data| real!(pthread_create(id: *mut pthread_t, settings: *const pthread_attr_t, routine: Routine, data: *mut c_void) -> c_int);
+    let create = |routine, data| {
+        real!(
+            pthread_create(
+                id: *mut pthread_t,
+                settings: *const pthread_attr_t,
+                routine: Routine,
+                data: *mut c_void,
+            ) -> c_int
+        )
+    };
     let create_tracked = |start: Start| create(tracked, Box::into_raw(Box::new(start)).cast());
     if !ambient::is_inside() {
         return match panics::starter() {
@@ -127,7 +157,8 @@ fn opens(path: Text, flags: c_int) -> Action {
 fn misses(path: Text) -> Action {
     let name = text(path);
     // SAFETY: No file has an empty name, so the path is a C string.
-    let is_missed = Process::current().has_file(name.as_ref()) && unsafe { libc::access(path, libc::F_OK) } != 0;
+    let is_missed =
+        Process::current().has_file(name.as_ref()) && unsafe { libc::access(path, libc::F_OK) } != 0;
     is_missed.then(|| (Kind::Read, format!("looks for {name} on the real disk")))
 }
 

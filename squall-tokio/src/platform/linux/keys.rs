@@ -48,4 +48,3 @@ fn find_keys() -> *mut [u64; 2] {
     );
     search.1
 }
-

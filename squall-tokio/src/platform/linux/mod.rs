@@ -5,7 +5,7 @@
 
 /// Calls the C library's own function, which must have these types.
 macro_rules! real {
-    ($name:ident($($argument:ident: $type:ty),*) -> $result:ty) => {{
+    ($name:ident($($argument:ident: $type:ty),* $(,)?) -> $result:ty) => {{
         use std::sync::atomic::{AtomicPtr, Ordering::Relaxed};
         static REAL: AtomicPtr<std::ffi::c_void> = AtomicPtr::new(std::ptr::null_mut());
         // SAFETY: The name is a C string. The real function has this type, and gets the caller's arguments.

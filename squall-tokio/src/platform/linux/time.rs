@@ -39,12 +39,27 @@ unsafe extern "C" fn clock_gettime(clock: clockid_t, time: *mut timespec) -> c_i
 }
 
 #[unsafe(no_mangle)]
-unsafe extern "C" fn clock_nanosleep(clock: clockid_t, flags: c_int, time: *const timespec, rest: *mut timespec) -> c_int {
+unsafe extern "C" fn clock_nanosleep(
+    clock: clockid_t,
+    flags: c_int,
+    time: *const timespec,
+    rest: *mut timespec,
+) -> c_int {
     if !ambient::is_inside() {
-        return real!(clock_nanosleep(clock: clockid_t, flags: c_int, time: *const timespec, rest: *mut timespec) -> c_int);
+        return real!(
+            clock_nanosleep(
+                clock: clockid_t,
+                flags: c_int,
+                time: *const timespec,
+                rest: *mut timespec,
+            ) -> c_int
+        );
     }
     // SAFETY: The caller passes a time.
-    threads::wait(deadline(unsafe { time.as_ref() }, (flags & libc::TIMER_ABSTIME != 0).then_some(clock)), || false);
+    threads::wait(
+        deadline(unsafe { time.as_ref() }, (flags & libc::TIMER_ABSTIME != 0).then_some(clock)),
+        || false,
+    );
     0
 }
 
@@ -69,15 +84,36 @@ unsafe extern "C" fn sched_yield() -> c_int {
 #[unsafe(no_mangle)]
 unsafe extern "C" fn getrandom(buffer: *mut u8, length: usize, flags: c_uint) -> isize {
     // SAFETY: These are the caller's arguments.
-    unsafe { syscall(libc::SYS_getrandom, buffer as c_long, length as c_long, flags.into(), 0, 0, 0) as isize }
+    unsafe {
+        syscall(libc::SYS_getrandom, buffer as c_long, length as c_long, flags.into(), 0, 0, 0) as isize
+    }
 }
 
 #[unsafe(no_mangle)]
-unsafe extern "C" fn syscall(number: c_long, a: c_long, b: c_long, c: c_long, d: c_long, e: c_long, f: c_long) -> c_long {
-    let (in_progress, weight) = (&IN_PROGRESS[a as usize % IN_PROGRESS.len()], u32::from(number == libc::SYS_futex));
+unsafe extern "C" fn syscall(
+    number: c_long,
+    a: c_long,
+    b: c_long,
+    c: c_long,
+    d: c_long,
+    e: c_long,
+    f: c_long,
+) -> c_long {
+    let (in_progress, weight) =
+        (&IN_PROGRESS[a as usize % IN_PROGRESS.len()], u32::from(number == libc::SYS_futex));
     let real = || {
         in_progress.fetch_add(weight, SeqCst);
-        let result = real!(syscall(number: c_long, a: c_long, b: c_long, c: c_long, d: c_long, e: c_long, f: c_long) -> c_long);
+        let result = real!(
+            syscall(
+                number: c_long,
+                a: c_long,
+                b: c_long,
+                c: c_long,
+                d: c_long,
+                e: c_long,
+                f: c_long,
+            ) -> c_long
+        );
         in_progress.fetch_sub(weight, SeqCst);
         result
     };
@@ -102,7 +138,8 @@ unsafe extern "C" fn syscall(number: c_long, a: c_long, b: c_long, c: c_long, d:
             // The standard library's waits have a deadline, and parking_lot's a duration.
             let is_std = operation == libc::FUTEX_WAIT_BITSET;
             // SAFETY: futex(2) takes a word that lives until the call returns, and a time or null.
-            let (word, time) = unsafe { (AtomicU32::from_ptr(a as *mut u32), (d as *const timespec).as_ref()) };
+            let (word, time) =
+                unsafe { (AtomicU32::from_ptr(a as *mut u32), (d as *const timespec).as_ref()) };
             if threads::before_lock(is_std) {
                 return 0;
             }
@@ -157,6 +194,7 @@ fn read(clock: clockid_t) -> u64 {
 
 /// Converts a duration, or a reading of `clock`, to the node's time.
 fn deadline(time: Option<&timespec>, clock: Option<clockid_t>) -> u64 {
-    let time = time.and_then(|time| (time.tv_sec as u64).checked_mul(SECOND_NS)?.checked_add(time.tv_nsec as u64));
+    let time =
+        time.and_then(|time| (time.tv_sec as u64).checked_mul(SECOND_NS)?.checked_add(time.tv_nsec as u64));
     time.map_or(u64::MAX, |time| ambient::now().saturating_add(time.saturating_sub(clock.map_or(0, read))))
 }

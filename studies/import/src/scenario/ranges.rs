@@ -130,7 +130,7 @@ impl Service {
             )
         }));
         ranges.workers = match self.knowledge_of_workers {
-            Basis::Measured => Some((least, workers)).filter(|_| may_hide_limit),
+            Basis::Measured => may_hide_limit.then_some((least, workers)),
             Basis::Guessed | Basis::Unknown => Some((least, workers.max(WORKERS_UNKNOWN))),
         };
         // If a request does nothing but work, a limit on the cores is much like one on the workers.

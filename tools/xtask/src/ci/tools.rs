@@ -77,7 +77,7 @@ impl Tool {
             Tool::Haskell => ("ghc", Debian("ghc")),
             Tool::Java => ("javac", Debian("default-jdk-headless")),
             Tool::Kill => ("kill", Debian("procps")),
-            Tool::Node => ("node npm", Debian("nodejs npm")),
+            Tool::Node => ("node npm", CondaForge { package: "nodejs=26", programs: "bin" }),
             Tool::Postgres => ("postgres", Debian("postgresql")),
             Tool::Python => ("python3", Debian("python3 python3-pip python3-venv")),
             Tool::Redis => ("redis-server", Debian("redis-server")),
@@ -136,7 +136,8 @@ pub fn provide(sh: &Shell, mut tools: BTreeSet<Tool>) -> Result<()> {
     }
     for tool in &tools {
         match tool.names_and_source() {
-            (name, Source::CondaForge { package, programs }) if !tool.has_programs(sh) => {
+            (names, Source::CondaForge { package, programs }) if !tool.has_programs(sh) => {
+                let name = names.split_once(' ').map_or(names, |(first, _)| first);
                 install_from_conda_forge(sh, name, package, programs)?;
             }
             (name, Source::Pip(package)) if !sh.path_exists(format!("target/{name}/{name}")) => {
@@ -145,8 +146,7 @@ pub fn provide(sh: &Shell, mut tools: BTreeSet<Tool>) -> Result<()> {
             (_, Source::Npm(folder)) => {
                 cmd!(sh, "npm install --prefix {folder} --no-audit --no-fund").run()?
             }
-            // Without the target, the step downloads Debian's compiler, for which it needs the lists of packages.
-            (_, Source::Rustup(target)) if !project::add_target(sh, target) => install_from_debian(sh, &[])?,
+            (_, Source::Rustup(target)) => project::add_target(sh, target)?,
             _ => {}
         }
     }

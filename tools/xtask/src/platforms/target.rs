@@ -1,12 +1,11 @@
 //! The platforms of a release, and their compilers.
 
 use std::env::consts::{ARCH, OS};
-use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Result, bail};
 use clap::ValueEnum;
 use clap::builder::PossibleValue;
-use xshell::{Shell, cmd};
+use xshell::Shell;
 
 use crate::project;
 
@@ -57,13 +56,9 @@ impl Target {
     }
 
     /// Like [`Target::shell`], with flags for the compiler.
-    pub fn shell_with(self, sh: &Shell, mut flags: Vec<String>) -> Result<Shell> {
+    pub fn shell_with(self, sh: &Shell, flags: Vec<String>) -> Result<Shell> {
         let (sh, tuple) = (sh.clone(), self.tuple());
-        if !project::add_target(&sh, tuple) {
-            let missing = || format!("no standard library for {tuple}; run: rustup target add {tuple}");
-            flags
-                .extend(["--sysroot".into(), self.sysroot(&sh).with_context(missing)?.display().to_string()]);
-        }
+        project::add_target(&sh, tuple)?;
         if !flags.is_empty() {
             // These replace the flags of .cargo/config.toml.
             sh.set_var(
@@ -72,43 +67,6 @@ impl Target {
             );
         }
         Ok(sh)
-    }
-
-    /// Builds the standard library once, from conda-forge's copy of this compiler's source.
-    fn sysroot(self, sh: &Shell) -> Result<PathBuf> {
-        let (tuple, compiler) = (self.tuple(), cmd!(sh, "rustc --version").read()?);
-        let version = compiler.split(' ').nth(1).context("rustc has no version")?;
-        let sysroot = project::target_dir(sh, "target").join(format!("sysroot-{version}"));
-        let libraries = sysroot.join("lib/rustlib");
-        let (source, own) = (libraries.join("src/rust/library"), libraries.join(tuple));
-        if !source.is_dir() {
-            cmd!(sh, "micromamba create -qy --no-deps --prefix {sysroot} -c conda-forge rust-src={version}")
-                .run()?;
-        }
-        if !own.join("lib").is_dir() {
-            self.build_library(sh, &source, &sh.create_dir(own.join("partial"))?)?;
-            std::fs::rename(own.join("partial"), own.join("lib"))?;
-        }
-        Ok(sysroot)
-    }
-
-    fn build_library(self, sh: &Shell, source: &Path, out: &Path) -> Result<()> {
-        let (work, tuple) = (tempfile::tempdir()?, self.tuple());
-        let (_folder, _unstable) = (sh.push_dir(work.path()), sh.push_env("RUSTC_BOOTSTRAP", "1"));
-        cmd!(sh, "cargo init --quiet --lib --vcs none --name empty").run()?;
-        cmd!(sh, "cargo build --release -Zbuild-std=std,test --target {tuple} --target-dir target")
-            .env("__CARGO_TESTS_ONLY_SRC_ROOT", source)
-            // Link-time optimisation needs the bitcode.
-            .env("RUSTFLAGS", "-Cembed-bitcode=yes")
-            .run()?;
-        for file in sh.read_dir(format!("target/{tuple}/release/deps"))? {
-            sh.copy_file(file, out)?;
-        }
-        for name in ["rsbegin", "rsend"].iter().filter(|_| self == Target::Windows) {
-            cmd!(sh, "rustc --target {tuple} --emit obj {source}/rtstartup/{name}.rs -o {out}/{name}.o")
-                .run()?;
-        }
-        Ok(())
     }
 }
 

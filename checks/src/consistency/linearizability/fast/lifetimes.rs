@@ -178,7 +178,7 @@ impl EarliestEnds {
         let mut at = position + 1;
         while at < self.tree.len() {
             self.tree[at] = self.tree[at].min(end);
-            at += at & at.wrapping_neg();
+            at += at.isolate_lowest_one();
         }
     }
 
@@ -186,7 +186,7 @@ impl EarliestEnds {
         let (mut at, mut min) = (count, u64::MAX);
         while at > 0 {
             min = min.min(self.tree[at]);
-            at -= at & at.wrapping_neg();
+            at -= at.isolate_lowest_one();
         }
         min
     }

@@ -307,7 +307,7 @@ impl Agent {
         if failsafe && !fails {
             self.failsafe_leader = Some((from, ctx.now() + seconds(self.settings.ttl)));
         }
-        ctx.send(from, Message::ApiReply(id, Some(state).filter(|_| !fails)));
+        ctx.send(from, Message::ApiReply(id, (!fails).then_some(state)));
     }
 
     fn on_api_reply(&mut self, from: Peer, state: Option<MemberState>, ctx: &mut Ctx<'_>) {

@@ -153,7 +153,7 @@ impl Layout {
     pub(super) fn in_memory<'a>(&self, shown: &'a Path) -> Option<(&Path, &'a Path)> {
         let (at, real) = shown.ancestors().find_map(|at| Some((at, self.mounts.get(at.as_os_str())?)))?;
         let is_free = self.place(real) == Place::Memory && !self.holds_mount(shown);
-        Some((real.as_path(), shown.strip_prefix(at).ok()?)).filter(|_| is_free)
+        is_free.then_some((real.as_path(), shown.strip_prefix(at).ok()?))
     }
 
     pub(in crate::traced) fn is_in_source(&self, real: &Path) -> bool {

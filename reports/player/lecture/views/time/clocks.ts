@@ -79,7 +79,7 @@ export class Clocks {
   /** A path from `a` to `b`, as the predecessor of each event on it. It is empty unless `a` happened before `b`. */
   path(a: Dot, b: Dot): Map<Dot, Dot> {
     const path = new Map<Dot, Dot>();
-    for (let dot: Dot | undefined = b; dot && dot !== a; ) {
+    for (let dot: Dot | undefined = b; dot && dot !== a;) {
       const cause: Dot | undefined = [dot.previous, dot.source].find((own) => this.entry(own, a.process) >= a.number);
       if (cause) path.set(dot, cause);
       dot = cause;

@@ -49,7 +49,7 @@ impl LogNormalTable {
         }
         let (quantiles, nodes) = (QUANTILES.get_or_init(quantiles), ChebyshevNodes::new());
         let mut parts = Box::new([[0.0; TERMS]; 2 * PARTS]);
-        for (half, sigma) in parts.chunks_exact_mut(PARTS).zip([sigma, -sigma]) {
+        for (half, sigma) in parts.as_chunks_mut::<PARTS>().0.iter_mut().zip([sigma, -sigma]) {
             for (part, at) in half.iter_mut().zip(quantiles) {
                 *part = nodes.fit(at.map(|z| median.0 as f64 * libm::exp(sigma * z)));
             }
