@@ -2,9 +2,7 @@
 
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::RPCOption;
-use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse,
-};
+use openraft::raft::{AppendEntriesRequest, AppendResult, SnapshotResponse, VoteRequest, VoteResponse};
 use openraft::type_config::alias::{SnapshotOf, VoteOf};
 use openraft::{EmptyNode, RaftNetworkFactory, RaftNetworkV2};
 use squall::prelude::Peer;
@@ -20,7 +18,7 @@ pub enum Message {
 
 #[derive(Debug)]
 pub enum Response {
-    Appended(AppendEntriesResponse<Types>),
+    Appended(AppendResult<Types>),
     Voted(VoteResponse<Types>),
     Stopped,
 }
@@ -66,7 +64,7 @@ impl RaftNetworkV2<Types> for Client {
         &mut self,
         request: AppendEntriesRequest<Types>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<Types>, RPCError<Types>> {
+    ) -> Result<AppendResult<Types>, RPCError<Types>> {
         match self.call(Message::Append(request), option).await {
             Some(Response::Appended(response)) => Ok(response),
             _ => Err(unreachable().into()),

@@ -52,7 +52,7 @@ fn one_type_makes_all_four_decisions() {
     assert_eq!(sim.run(1).unwrap().metric("latency_ms_max"), Some(4_000.0));
     for (setting, words) in [
         (r#"params={"index": 3}"#, "the index 3 for 3 candidates"),
-        (r#"params={"index": -1}"#, "out of range"),
+        (r#"params={"index": -1}"#, "too small"),
         (r#"params={"indx": 1}"#, r#"did you mean "index"?"#),
         ("rust=Pick", r#"did you mean "Picky"?"#),
     ] {
