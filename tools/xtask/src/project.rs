@@ -139,8 +139,8 @@ pub fn pip_install<'a>(sh: &'a Shell, programs: &Path) -> Cmd<'a> {
 /// A target that Cargo has built.
 pub struct Artifact {
     pub name: String,
-    /// Its first output, such as an rlib.
-    pub file: PathBuf,
+    /// Its outputs, such as an rlib and its metadata.
+    pub files: Vec<PathBuf>,
     /// The executable of a binary or a test.
     pub program: Option<PathBuf>,
 }
@@ -152,11 +152,24 @@ pub fn artifacts(cargo: Cmd) -> Result<Vec<Artifact>> {
         let message: Value = serde_json::from_str(line).ok()?;
         Some(Artifact {
             name: message["target"]["name"].as_str()?.into(),
-            file: message["filenames"][0].as_str()?.into(),
+            files: serde_json::from_value(message["filenames"].clone()).ok()?,
             program: message["executable"].as_str().map(PathBuf::from),
         })
     };
     Ok(messages.lines().filter_map(artifact).collect())
+}
+
+/// Returns the flags with which the compiler finds the libraries `names` of a build, and their dependencies.
+pub fn library_flags(built: &[Artifact], names: &[&str]) -> Result<Vec<String>> {
+    let libraries = Vec::from_iter(built.iter().filter(|artifact| artifact.program.is_none()));
+    let folders = libraries.iter().flat_map(|library| &library.files).filter_map(|file| file.parent());
+    let mut flags = Vec::from_iter(folders.map(|folder| format!("-Ldependency={}", folder.display())));
+    for name in names {
+        let library = libraries.iter().rfind(|library| library.name == *name);
+        let library = library.with_context(|| format!("the build lacks {name}"))?;
+        flags.extend(library.files.iter().map(|file| format!("--extern={name}={}", file.display())));
+    }
+    Ok(flags)
 }
 
 /// A library of a workspace.

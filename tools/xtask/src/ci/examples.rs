@@ -12,13 +12,7 @@ const DEPENDENCIES: [&str; 2] = ["serde", "squall"];
 
 pub fn check(sh: &Shell) -> Result<()> {
     let built = project::artifacts(cmd!(sh, "cargo build --locked"))?;
-    let dependencies = project::target_dir(sh, "target").join("debug/deps");
-    let mut flags = vec![format!("-Ldependency={}", dependencies.display())];
-    for name in DEPENDENCIES {
-        let library = built.iter().rfind(|artifact| artifact.name == name && artifact.program.is_none());
-        let library = library.with_context(|| format!("the dev build lacks {name}"))?;
-        flags.push(format!("--extern={name}={}", library.file.display()));
-    }
+    let flags = project::library_flags(&built, &DEPENDENCIES)?;
     let mut examples = project::libraries(sh, &root().join("examples"))?;
     examples.retain(|example| example.dependencies.iter().all(|name| DEPENDENCIES.contains(&name.as_str())));
     ensure!(!examples.is_empty(), "every example needs more than Squall and serde");

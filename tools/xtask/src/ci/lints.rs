@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use xshell::{Shell, cmd};
 
 use crate::project;
@@ -67,17 +67,11 @@ pub fn clippy(sh: &Shell) -> Result<()> {
 /// Uses the libraries of the tests. In its own workspace, Cargo would check all of Squall again.
 fn clippy_of_hunted_systems(sh: &Shell) -> Result<()> {
     let built = project::artifacts(cmd!(sh, "cargo test --workspace --locked --no-run"))?;
-    let mut flags = Vec::new();
-    for name in ["serde", "squall", "squall_tokio", "tokio"] {
-        let library = built.iter().find(|artifact| artifact.name == name && artifact.program.is_none());
-        let library = library.with_context(|| format!("the tests do not use {name}"))?;
-        flags.push(format!("--extern={name}={}", library.file.display()));
-    }
-    let dependencies = project::target_dir(sh, "target").join("debug/deps");
+    let flags = project::library_flags(&built, &["serde", "squall", "squall_tokio", "tokio"])?;
     let work = tempfile::tempdir()?;
     let work = work.path();
     let clippy = || {
-        cmd!(sh, "clippy-driver --edition 2024 --emit metadata -D warnings --out-dir {work} -L {work} -L dependency={dependencies}")
+        cmd!(sh, "clippy-driver --edition 2024 --emit metadata -D warnings --out-dir {work} -L {work}")
             .args(&flags)
             .quiet()
     };

@@ -36,7 +36,7 @@ pub fn test(sh: &Shell) -> Result<()> {
     let of_tests = project::artifacts(cmd!(sh, "cargo {arguments...} --no-run --quiet"))?;
     let mut unshared = project::artifacts(cmd!(sh, "cargo build --quiet"))?;
     // Cargo reports a copy of the library that the command selects.
-    unshared.retain(|own| own.name != "squall" && !of_tests.iter().any(|other| other.file == own.file));
+    unshared.retain(|own| own.name != "squall" && !of_tests.iter().any(|other| other.files == own.files));
     let names = Vec::from_iter(unshared.into_iter().map(|artifact| artifact.name)).join(", ");
     ensure!(names.is_empty(), "`{command}` compiles these crates again after `cargo run`: {names}");
     Ok(())

@@ -53,7 +53,7 @@ pub fn train(sh: &Shell, target: Target, profile: &str) -> Result<PathBuf> {
 pub fn ensure_used(sh: &Shell, target: Target, profile: &str, counts: &Path) -> Result<()> {
     let profdata = llvm_profdata(sh, target)?;
     let listing = cmd!(sh, "{profdata} show --topn=200 {counts}").read()?;
-    let folder = project::target_dir(sh, "target").join(target.tuple()).join(profile).join("deps");
+    let folder = project::target_dir(sh, "target").join(target.tuple()).join(profile);
     let is_engine = |file: &PathBuf| file.to_string_lossy().contains(&format!("lib{ENGINE}-"));
     let engines = project::files_below(&folder, "rlib")?.into_iter().filter(is_engine);
     let latest = engines.max_by_key(|file| fs::metadata(file).and_then(|data| data.modified()).ok());
