@@ -183,7 +183,8 @@ test('the static site is small, and works below any path of a web server', async
 test('Firefox shows the sandbox and a lesson, and keeps a solved puzzle after a restart', async (t) => {
   const executablePath = installed(['firefox-esr', 'firefox']);
   if (!executablePath) return without(t, 'firefox-esr', 'Firefox is not installed');
-  // This channel drives an ordinary Firefox, over WebDriver BiDi.
+  // This channel drives an ordinary Firefox, over WebDriver BiDi. From 1.65 on, Playwright sends a command that Firefox
+  // ESR 153 lacks, so package.json has an earlier version.
   const browser = await firefox.launch({ channel: 'moz-firefox', executablePath });
   const restarted = await serve();
   t.after(() => Promise.all([browser.close(), restarted.stop()]));

@@ -7,6 +7,8 @@ use jiff::tz::Offset;
 /// The length of `T12:00:00.123456789`. Further digits are ignored.
 const TIME_BYTES_MAX: usize = 19;
 
+const SECONDS_START: usize = "2026-03-01T12:00".len();
+
 /// A parsed date and time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timestamp {
@@ -24,20 +26,37 @@ pub fn parse_timestamp(text: &str) -> Option<Timestamp> {
     let offset = pieces.to_numeric_offset();
     let instant =
         offset.unwrap_or(Offset::UTC).to_timestamp(pieces.date().to_datetime(pieces.time()?)).ok()?;
-    Some(Timestamp { ns: instant.as_nanosecond().try_into().ok()?, has_zone: offset.is_some() })
+    // The library reads a leap second as second 59, which would put it before earlier instants.
+    let is_leap_second = standard.get(SECONDS_START..).is_some_and(|rest| rest.starts_with(":60"));
+    let ns = instant.as_nanosecond() + i128::from(is_leap_second) * 1_000_000_000;
+    Some(Timestamp { ns: ns.try_into().ok()?, has_zone: offset.is_some() })
 }
 
 /// Rewrites the spellings of logs, as in `2026/03/01 12:00:00 UTC`. Returns `None` unless the text has the shape of a
 /// date with hours and minutes.
 fn as_iso_8601(text: &str) -> Option<String> {
     let (date, rest) = text.split_at_checked("2026-03-01".len())?;
+    // Spreadsheets write `9:00` for `09:00`.
+    let rest = match rest.as_bytes() {
+        [b' ', b'0'..=b'9', b':', ..] => &format!(" 0{}", &rest[1..]),
+        _ => rest,
+    };
     if !matches!(date.as_bytes()[4], b'-' | b'/') || rest.as_bytes().get("T12".len()) != Some(&b':') {
         return None;
     }
     let is_time = |c: char| c.is_ascii_digit() || "Tt :.,".contains(c);
     let (time, zone) = rest.split_at(rest.find(|c| !is_time(c)).unwrap_or(rest.len()));
     let (time, excess) = time.trim_end().split_at(time.trim_end().len().min(TIME_BYTES_MAX));
-    let zone = if matches!(zone, "UTC" | "GMT") { "Z" } else { zone };
+    let zone = match zone.split_once(' ') {
+        // Go writes the zone's name after its offset.
+        Some((offset, name))
+            if zone.starts_with(['+', '-']) && name.chars().all(|c| c.is_ascii_uppercase()) =>
+        {
+            offset
+        }
+        _ if matches!(zone, "UTC" | "GMT") => "Z",
+        _ => zone,
+    };
     // The name of a region, as in `[Europe/Paris]`, means nothing without a database of zones.
     let is_valid = excess.bytes().all(|byte| byte.is_ascii_digit()) && !zone.starts_with('[');
     is_valid.then(|| [&date.replace('/', "-"), time, zone].concat())
@@ -84,7 +103,10 @@ mod tests {
             ("2026-03-01 12:00:00 UTC", NOON, true),
             ("2026-03-01 12:00:00 GMT", NOON, true),
             ("2024-02-29T00:00:00Z", 1_709_164_800_000_000_000, true),
-            ("2000-12-31T23:59:60Z", 978_307_199_000_000_000, true),
+            ("2026-03-01 9:00", NOON - 3 * 3_600_000_000_000, false),
+            ("2026-03-01 13:00:00 +0100 CET", NOON, true),
+            ("2000-12-31T23:59:60Z", 978_307_200_000_000_000, true),
+            ("2026-03-01 11:59:60.25", NOON + 250_000_000, false),
         ] {
             assert_eq!(parse_timestamp(text), Some(Timestamp { ns, has_zone }), "{text}");
         }

@@ -5,8 +5,19 @@ use std::io::{Error, ErrorKind, Result};
 /// Fails if the bytes begin one of these formats, with a message that says how to get text from it. Other formats pass,
 /// because text or protobuf can begin with a short signature, such as the `BM` of a bitmap.
 pub(crate) fn check(bytes: &[u8]) -> Result<()> {
+    let start = bytes.trim_ascii_start();
+    let begins =
+        |tag: &str| start.get(..tag.len()).is_some_and(|own| own.eq_ignore_ascii_case(tag.as_bytes()));
+    // For `infer`, any tag or comment begins a page, but a name or a Markdown file may begin with one too.
+    if begins("<!doctype html") || begins("<html") {
+        return Err(Error::new(ErrorKind::InvalidData, "this is a web page; download the raw file instead"));
+    }
     let Some(kind) = infer::get(bytes) else { return Ok(()) };
     let reason: String = match kind.extension() {
+        // These signatures are also parts of words.
+        "tar" | "sqlite" | "gif" | "bz2" if !bytes.contains(&0) && str::from_utf8(bytes).is_ok() => {
+            return Ok(());
+        }
         "xlsx" | "ods" => "this is a spreadsheet; save the sheet as CSV".into(),
         "docx" | "odt" => "this is a document of a word processor; save it as plain text".into(),
         // An old workbook has the signature of a `doc`, and many new ones only that of a `zip`.
@@ -25,9 +36,8 @@ pub(crate) fn check(bytes: &[u8]) -> Result<()> {
             "this is a PDF; save the data as text or CSV in the program that it comes from".into()
         }
         "rtf" => "this is rich text (RTF); save it as plain text (TextEdit: Format, Make Plain Text)".into(),
-        "html" => "this is a web page; download the raw file instead".into(),
         "sqlite" => "this is an SQLite database; export the table as CSV".into(),
-        "png" | "jpg" => "this is a picture; name the file with the data".into(),
+        "png" | "jpg" | "gif" => "this is a picture; name the file with the data".into(),
         _ => return Ok(()),
     };
     Err(Error::new(ErrorKind::InvalidData, reason))
@@ -52,6 +62,8 @@ mod tests {
             (b"%PDF-1.7\n", "PDF"),
             (b"{\\rtf1\\ansi", "plain text"),
             (b"\n<!DOCTYPE HTML><html>", "raw file"),
+            (b"<html\n lang=\"en\">", "raw file"),
+            (b"SQLite format 3\0", "SQLite database"),
             (b"\xfd7zXZ\0\0", "compressed (.xz)"),
             (&tar, "tar archive"),
         ] {
@@ -68,6 +80,11 @@ mod tests {
             "BMI,time\n",
             "MZ=1\n",
             "#!/bin/sh\n",
+            "<b>name</b>,link\n",
+            "<!-- week 3 -->\n",
+            "SQLite version,time\n",
+            "GIF,time\n",
+            &format!("{}mustard", " ".repeat(256)),
         ] {
             assert!(check(text.as_bytes()).is_ok(), "{text}");
         }

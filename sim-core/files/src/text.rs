@@ -52,10 +52,12 @@ pub fn line_and_column(text: &[u8], at: usize) -> (usize, usize) {
 fn decoded(bytes: &[u8]) -> Result<Cow<'_, str>> {
     file_type::check(bytes)?;
     let (text, encoding, is_malformed) = UTF_8.decode(bytes);
-    if text.bytes().take(START_BYTES).any(|byte| byte == 0) {
-        let reason = "this is a binary file, or UTF-16 without a byte-order mark; name a text file, or \
-                      save this one as UTF-8";
-        return Err(unreadable(reason.to_owned()));
+    if let Some(at) = text.bytes().take(START_BYTES).position(|byte| byte == 0) {
+        let (line, column) = line_and_column(text.as_bytes(), at);
+        return Err(unreadable(format!(
+            "line {line}, column {column} has a zero byte, as in a binary file, or UTF-16 without a byte-order mark; \
+             name a text file, or save this one as UTF-8"
+        )));
     }
     if !is_malformed {
         return Ok(normalize_newlines(text));
