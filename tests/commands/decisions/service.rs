@@ -18,6 +18,7 @@ fn calling(name: &str, policies: &str, step: &str) -> Workbench {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_broken_entry_point_outweighs_a_better_total() {
     let bench = shop("entry");
     let ask = |more: &[&str]| {

@@ -50,6 +50,7 @@ fn the_pages_have_the_tests_and_the_points_of_the_suite() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_skeleton_fails_as_the_page_says_and_its_command_opens_that_moment() {
     if !has_python() {
         return;
@@ -104,6 +105,7 @@ fn a_mistake_loses_points_by_the_name_of_its_rule() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_report_earns_nothing() {
     if !has_virtual_time() {
         return;

@@ -130,6 +130,7 @@ fn a_story_names_the_settings_that_decide_the_failure_and_no_others() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_story_follows_a_request_to_the_node_that_decides_it() {
     if can_run("python3") {
         let text = story("stale-cache.ron", &[]);
@@ -144,6 +145,7 @@ fn a_story_follows_a_request_to_the_node_that_decides_it() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_request_that_is_passed_on_twice_is_a_cause() {
     if can_run("python3") {
         let text = story("repeated-relay.ron", &[]);
@@ -156,6 +158,7 @@ fn a_request_that_is_passed_on_twice_is_a_cause() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_write_is_followed_to_the_leader_if_a_follower_answers_its_client() {
     if can_run("python3") {
         let parts = [
@@ -186,6 +189,7 @@ fn a_read_that_is_in_flight_at_the_end_is_no_error() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_refused_write_that_is_read_has_its_own_story() {
     if can_run("python3") {
         let text = story("refused-write.ron", &["--trials", "0"]);
@@ -199,6 +203,7 @@ fn a_refused_write_that_is_read_has_its_own_story() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_vote_for_an_earlier_candidacy_is_a_cause() {
     if can_run("python3") {
         let text = story("late-vote.ron", &[]);
@@ -212,6 +217,7 @@ fn a_vote_for_an_earlier_candidacy_is_a_cause() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_second_vote_after_a_crash_is_blamed_on_the_voters_disk() {
     if can_run("python3") {
         let text = story("forgotten-vote.ron", &[]);
@@ -221,6 +227,7 @@ fn a_second_vote_after_a_crash_is_blamed_on_the_voters_disk() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn of_two_killed_nodes_only_the_one_that_forgets_is_a_cause() {
     if can_run("python3") {
         let present =

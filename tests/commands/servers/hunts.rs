@@ -87,6 +87,7 @@ fn a_fault_that_has_not_fired_permits_no_kill_of_another_group() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_checklist_cuts_off_no_group_that_talks_to_nobody() {
     let worker = "echo up; sleep 1; for turn in 1 2 3 4 5 6 7 8; do sleep 0.1; done; sleep 9999";
     let Some(project) = application("lone", worker) else { return };
@@ -109,6 +110,7 @@ fn an_endless_driver_hides_no_stuck_one() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_time_that_a_hunt_gives_a_slow_driver_fails_no_endless_one() {
     let Some(project) = Project::new("endless-hunt") else { return };
     project.write("server.sh", "set_up; sleep 9999");

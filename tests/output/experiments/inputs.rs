@@ -24,6 +24,7 @@ fn a_converted_capsule_or_link_gives_the_same_run() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn compare_says_whether_a_change_cures_a_capsule() {
     let dir = folder("experiments/cure");
     text_in(&dir, "run raft/lease-clock-drift --set ppm=-800000 --seed 17 --out o");
