@@ -75,7 +75,7 @@ pub enum TripCondition {
     },
 }
 
-/// BreakerState of a breaker.
+/// State of a breaker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BreakerState {
     /// All calls pass.

@@ -48,7 +48,7 @@ pub enum Tool {
 enum Source {
     /// Packages, separated by spaces.
     Debian(&'static str),
-    /// A package that Debian lacks, and the folder of its programs.
+    /// A package that Debian lacks or has only in an old version, and the folder of its programs.
     CondaForge { package: &'static str, programs: &'static str },
     /// A package for a folder of its own, which keeps it out of the steps' Python environments.
     Pip(&'static str),
@@ -106,6 +106,10 @@ impl Tool {
         let is_on_path = self.names_and_source().0.split(' ').all(|program| which(program).is_some());
         match self {
             Tool::Python => cmd!(sh, "python3 -c 'import ensurepip, pip'").output().is_ok(),
+            Tool::Node => {
+                let is_current = "process.exit(parseInt(process.versions.node) < 26 ? 1 : 0)";
+                is_on_path && cmd!(sh, "node --eval {is_current}").output().is_ok()
+            }
             Tool::Postgres => {
                 let versions = sh.read_dir("/usr/lib/postgresql").unwrap_or_default();
                 is_on_path || versions.iter().any(|version| version.join("bin/postgres").is_file())
@@ -176,6 +180,6 @@ fn install_from_conda_forge(sh: &Shell, program: &str, package: &str, programs: 
         })?;
     }
     let path = sh.var_os("PATH").unwrap_or_default();
-    sh.set_var("PATH", env::join_paths(env::split_paths(&path).chain([programs]))?);
+    sh.set_var("PATH", env::join_paths([programs].into_iter().chain(env::split_paths(&path)))?);
     Ok(())
 }
