@@ -181,3 +181,24 @@ fn text(text: Text) -> String {
     // SAFETY: The C library's caller passes a C string or null.
     if text.is_null() { String::new() } else { unsafe { CStr::from_ptr(text) }.to_string_lossy().into() }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::ffi::CString;
+    use std::fs::File;
+    use std::os::fd::FromRawFd as _;
+    use std::os::unix::ffi::OsStrExt as _;
+    use std::os::unix::fs::PermissionsExt as _;
+
+    #[test]
+    fn open_passes_on_the_mode_of_a_new_file() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = CString::new(folder.path().join("new").as_os_str().as_bytes()).unwrap();
+        // SAFETY: The path is a C string, and these flags take a mode.
+        let descriptor = unsafe { super::open(path.as_ptr(), libc::O_CREAT | libc::O_WRONLY, 0o600u32) };
+        assert!(descriptor >= 0);
+        // SAFETY: Nothing else owns the descriptor.
+        let file = unsafe { File::from_raw_fd(descriptor) };
+        assert_eq!(file.metadata().unwrap().permissions().mode() & 0o777, 0o600);
+    }
+}
