@@ -6,7 +6,6 @@ use scenarios::format::capsule::Capsule;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::failure::{FailureId, Strictness};
 use scenarios::runner::{attempt, panics};
-use sim_core::types::number::counted;
 
 /// One kind of failure in an exploration.
 pub struct Finding {
@@ -67,21 +66,16 @@ pub fn findings(loaded: &ValidScenario, found: &Exploration) -> Vec<Finding> {
     findings
 }
 
-/// Formats the warning for a saved run that passes, if the pass does not show that its bug is fixed.
-pub fn recheck_warning(name: &str, state: &Recheck) -> Option<String> {
+/// Formats the state of a saved run that passes, unless that is all there is to say.
+pub fn recheck_note(name: &str, state: &Recheck) -> Option<String> {
     match state {
         Recheck::FailsNearby(..) => {
             Some(format!("{name} passes by a change of timing: a run with nearby seed and times still fails"))
         }
         Recheck::Stale(reasons) => Some(format!(
-            "{name} is stale, so its pass proves nothing: {}; hunt for it again, or remove its capsule",
+            "{name} tests nothing any more: {}; hunt for its bug again, or remove its capsule",
             reasons.join("; ")
         )),
-        Recheck::Moved(runs) => Some(format!(
-            "{name} may be stale: its fingerprint has moved, and it passes, as do {} nearby. If you have fixed the bug, \
-             delete the capsule's `fingerprint` line; if not, hunt for it again",
-            counted(*runs, "run")
-        )),
-        _ => None,
+        Recheck::Moved(_) | Recheck::Passes | Recheck::Fails(_) => None,
     }
 }

@@ -18,7 +18,6 @@
 //! A test passes if `squall explore` exits with 0 on the same seeds. It prints that command's caveats on standard error,
 //! where `cargo test` shows them even without `--nocapture`.
 
-use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::sync::atomic::AtomicBool;
 
@@ -31,16 +30,16 @@ use scenarios::campaigns::seeds::Seeds;
 use scenarios::campaigns::test_seed::{SEED_VARIABLE, only_seed};
 use scenarios::explore::{Exploration, SeedRun, explore};
 use scenarios::format::capsule::Capsule;
+use scenarios::format::input;
 use scenarios::format::schema::{Expect, registry};
 use scenarios::format::validated::ValidScenario;
-use scenarios::format::{input, limits};
 use scenarios::runner::determinism::{self, Nondeterminism};
 use scenarios::runner::replay::{self, command};
 use scenarios::runner::verdicts::CheckResult;
 use scenarios::runner::{Outcome, attempt, panics};
 use sim_core::types::number::counted;
 
-use crate::findings::{Finding, findings, recheck_warning};
+use crate::findings::{Finding, findings, recheck_note};
 use crate::{Scenario, sim};
 
 /// Runs a scenario file with seeds 1 to `seeds`, after applying `overrides` such as `cluster.nodes=5`. `M` is the
@@ -88,13 +87,11 @@ pub fn check_scenario<M: Model>(name: &str, scenario: &Scenario, seeds: u64) -> 
 /// Replays the run stored in a capsule's text. `squall shrink --test` generates tests that call this function.
 ///
 /// A change to the model can make the run pass without fixing its bug. So if the run passes and its fingerprint is not
-/// the capsule's, this function tries up to 2,000 runs with nearby seeds and timings. If these pass too, it warns on
-/// standard error that the capsule may be stale. Once the bug is fixed, delete the capsule's `fingerprint` line: the
-/// search goes on, without that warning.
+/// the capsule's, this function tries up to 2,000 runs with nearby seeds and timings.
 ///
 /// # Panics
 /// Panics if the text is invalid or the model is not deterministic. Also panics if the run or a nearby run panics or
-/// fails the capsule's check, or if a limit stops the run and those near it.
+/// fails the capsule's check, or if these runs do not test that check any more.
 pub fn check_capsule<M: Model>(text: &str) {
     registry::add::<M>();
     let capsule = Capsule::parse(text, "capsule").unwrap_or_else(|reason| panic!("{reason}"));
@@ -112,31 +109,21 @@ pub fn check_capsule<M: Model>(text: &str) {
             describe_failure(&nearby, &failure),
             nearby.to_text(),
         ),
-        Recheck::Stale(reasons) if is_cut_short(&capsule) => {
-            panic!("{name}\n  the saved run has no verdict: {}", reasons.join("; "));
-        }
-        state => {
-            let test = test_name().unwrap_or_else(|| name.clone());
-            if let Some(warning) = recheck_warning(&format!("the capsule of {test}"), &state) {
-                say!("warning: {warning}");
-            }
-        }
+        state => recheck_note("the capsule", &state).iter().for_each(|note| panic!("{name}\n  {note}")),
     }
-}
-
-fn is_cut_short(capsule: &Capsule) -> bool {
-    attempt(&capsule.loaded, capsule.seed).checks.iter().any(|check| check.name == limits::CHECK)
 }
 
 fn assert_kept_runs_pass(loaded: &ValidScenario, kept: &mut Regressions) {
     let (review, written) = kept.review();
-    let warnings = review.others.iter().filter_map(|(name, state)| recheck_warning(name, state));
-    warnings.for_each(|warning| say!("warning: {warning}"));
-    let Some(first) = review.failing.first() else { return };
+    let notes = review.others.iter().filter_map(|(name, state)| recheck_note(name, state));
+    let notes: String = notes.map(|note| format!("\n  {note}")).collect();
+    let Some(first) = review.failing.first() else {
+        return assert!(notes.is_empty(), "{}{notes}", loaded.name);
+    };
     let unsaved = written.err().map(|reason| {
         format!("not kept:         {}: {reason}\n\n{}", kept.path().display(), first.capsule.to_text())
     });
-    panic!("{}{}", still_fails_message(loaded, first), unsaved.unwrap_or_default());
+    panic!("{}{}{notes}", still_fails_message(loaded, first), unsaved.unwrap_or_default());
 }
 
 fn require(deterministic: Result<(), Nondeterminism>) {
@@ -178,27 +165,12 @@ fn doubts(loaded: &ValidScenario, explored: &Exploration) -> Vec<(&'static str, 
 }
 
 pub(crate) fn caveats(loaded: &ValidScenario, explored: &Exploration) -> Vec<String> {
-    let mut caveats = explored.caveats.sentences();
-    caveats.extend(undecided(loaded, explored));
+    let mut caveats = explored.caveats.clone().without_doubts(&loaded.scenario).sentences();
+    caveats.extend(explored.undecided(&loaded.scenario));
     if let Some(seed) = loaded.seed.filter(|seed| explored.runs.iter().all(|run| run.seed != *seed)) {
         caveats.push(format!("the saved run has seed {seed}, which is not among these"));
     }
     caveats
-}
-
-/// Returns a sentence for each check without a verdict in a run that is nevertheless as expected. A `Sometimes` check
-/// needs only one run with a verdict.
-fn undecided(loaded: &ValidScenario, found: &Exploration) -> Vec<String> {
-    let mut checks: BTreeMap<&str, (u64, &str)> = BTreeMap::new();
-    let accepted = found.runs.iter().filter_map(|run| run.result.as_ref().ok()).filter(|run| run.as_expected);
-    for check in accepted.filter(|run| run.verdict == "unknown").flat_map(|run| &run.failed) {
-        if !loaded.scenario.is_sometimes_check(&check.name) {
-            checks.entry(&check.name).or_insert((0, &check.detail)).0 += 1;
-        }
-    }
-    let runs = found.runs.len();
-    let sentence = |(name, (count, reason))| format!("{name}: unknown in {count} of {runs} runs: {reason}");
-    checks.into_iter().map(sentence).collect()
 }
 
 /// Saves the first run of each unexpected failure as a regression run. Returns a line of text for each.
@@ -246,9 +218,7 @@ const STORY_LINES: usize = 15;
 
 /// Formats a test failure: the failing seeds on one line, then the first one in detail.
 fn report(loaded: &ValidScenario, found: &Exploration, findings: &[Finding]) -> String {
-    let unexpected = |run: &&SeedRun| {
-        run.result.as_ref().map_or(true, |summary| !summary.as_expected || found.runs.len() == 1)
-    };
+    let unexpected = |run: &&SeedRun| run.is_unexpected() || found.runs.len() == 1;
     let unexpected: Vec<&SeedRun> = found.runs.iter().filter(unexpected).collect();
     let mut text = format!("{}\n", loaded.name);
     for reason in &found.unexpected {

@@ -216,9 +216,9 @@ fn a_kept_run_that_stops_at_a_limit_proves_nothing() {
     let mut kept = Regressions::of_scenario(&loaded).expect("no file yet").expect("a scenario with a file");
     let check = Some("linearizable".into());
     kept.add(Capsule { loaded, seed: 1, fingerprint: None, check, build: None }).expect("written");
-    let repeated = kept.replay();
+    let (repeated, _) = kept.review();
     assert!(
-        repeated.failing.is_empty() && repeated.stale[0].1[0].contains("limit of 20 events"),
+        repeated.failing.is_empty() && repeated.stale().any(|(_, why)| why[0].contains("limit of 20 events")),
         "{repeated:?}"
     );
 }

@@ -70,6 +70,16 @@ pub fn told(verdict: Verdict, passed: &str) -> DetailedVerdict {
     (verdict, detail)
 }
 
+/// Returns the word of the worst verdict: `fail`, then `unknown`, then `pass`. Without any verdict it is `unknown`.
+pub fn worst<'v>(verdicts: impl Iterator<Item = &'v Verdict>) -> &'static str {
+    let rank = |verdict: &&Verdict| match verdict {
+        Verdict::Pass => 0,
+        Verdict::Unknown(_) => 1,
+        Verdict::Fail(_) => 2,
+    };
+    verdicts.max_by_key(rank).map_or("unknown", Verdict::word)
+}
+
 /// An ordering constraint between two operations of a witness.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WitnessEdge {
@@ -96,5 +106,11 @@ impl Verdict {
     #[must_use]
     pub fn is_fail(&self) -> bool {
         matches!(self, Verdict::Fail(_))
+    }
+
+    /// Returns whether the check is undecided.
+    #[must_use]
+    pub fn is_unknown(&self) -> bool {
+        matches!(self, Verdict::Unknown(_))
     }
 }

@@ -204,8 +204,8 @@ impl External for Program {
         Breach::is_of_raft(&violation.property)
     }
 
-    fn doubts(&self, record: &Record) -> Vec<(&'static str, String)> {
-        let mut doubts = Reports::doubts(record);
+    fn untested(&self, record: &Record) -> Vec<(&'static str, String)> {
+        let mut doubts = Reports::untested(record);
         doubts.retain(|(name, _)| *name != NO_COMMIT || self.workload != MaelstromWorkload::Election);
         if self.expects_rules && !record.marks.contains_key(RULE_LINES) {
             let reason =

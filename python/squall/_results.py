@@ -172,8 +172,8 @@ class Exploration(_Campaign):
 
     @property
     def verdict(self) -> Verdict:
-        """The verdict is "fail" if a run failed, else "unknown" if a run is undecided or missing, else "pass"."""
-        return "fail" if self["failed"] else "unknown" if self["unknown"] or self["stopped"] else "pass"
+        """The verdict is "fail" if a run failed, "pass" if enough runs have evidence, and otherwise "unknown"."""
+        return cast(Verdict, self["verdict"])
 
     def _subject(self) -> str:
         return f"{self._scenario()}, {self['runs']} runs, {self['failed']} failed"
@@ -231,14 +231,14 @@ class Hunt(_Campaign):
     @property
     def verdict(self) -> Verdict:
         """The verdict is "fail" if the hunt found a failure, or if a kept run still fails."""
-        return "fail" if self["failures"] or self["kept"] else "pass" if self.ok else "unknown"
+        return cast(Verdict, self["verdict"])
 
     def _subject(self) -> str:
         return f"{self._scenario()}, hunt of {self['runs']} runs"
 
     def _details(self) -> list[str]:
         found = [f"{item['check']}, {item['anomaly']}: {item['detail']}" for item in self["failures"]]
-        return found + [f"{item['file']} still fails" for item in self["kept"]]
+        return found + [f"{item['file']} still fails" for item in self["kept"]] + list(self["doubts"])
 
 
 class Check(Result):

@@ -44,7 +44,8 @@ fn not_a_scenario(name: &str, scenarios: &[String]) -> ScenarioError {
 /// Loads a capsule's scenario with overrides, keeping the capsule's seed.
 fn from_capsule(name: &str, capsule: &Capsule, overrides: &[String]) -> Result<ValidScenario, ScenarioError> {
     let scenario = ValidScenario::parse(name, &capsule.loaded.text, overrides)?;
-    Ok(ValidScenario { seed: Some(capsule.seed), is_capsule: true, ..scenario })
+    let saved_failure = capsule.loaded.saved_failure.clone();
+    Ok(ValidScenario { seed: Some(capsule.seed), is_capsule: true, saved_failure, ..scenario })
 }
 
 /// Returns the error message for a directory given in place of a scenario.

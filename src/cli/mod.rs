@@ -14,6 +14,7 @@ pub(crate) mod error_document;
 mod help;
 pub(crate) mod memory_guard;
 pub(crate) mod notes;
+pub(crate) mod saved_failure;
 pub(crate) mod signals;
 pub(crate) mod study_options;
 pub(crate) mod usage_errors;

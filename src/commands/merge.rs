@@ -40,7 +40,7 @@ pub fn merge(args: &MergeArgs) -> Result<ExitCode, CliError> {
         MergedResult::Exploration(_, found) => explore::exit_code(found),
         MergedResult::Comparison(findings) => compare::exit_code(findings),
         MergedResult::Sweep(findings) => sweep::exit_code(findings),
-        MergedResult::Hunt(_, found) => hunt::exit_code(found),
+        MergedResult::Hunt(loaded, found) => hunt::exit_code(loaded, found),
     })
 }
 

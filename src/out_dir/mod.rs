@@ -31,7 +31,7 @@ use scenarios::format::check_name;
 use scenarios::format::limits::CHECK;
 use scenarios::format::schema::registry;
 use scenarios::format::validated::ValidScenario;
-use scenarios::runner::caveats::Caveat;
+use scenarios::runner::caveats::{self, Caveat};
 use scenarios::runner::recording::WholeRecording;
 use scenarios::runner::replay::command;
 use scenarios::runner::verdicts::CheckResult;
@@ -168,8 +168,9 @@ pub fn write_partial_run(part: PartialRun, dir: &Path) -> Result<Vec<PathBuf>, C
 pub fn write_capsule(loaded: &ValidScenario, outcome: &Outcome, dir: &Path) -> Result<PathBuf, CliError> {
     let record = &outcome.record;
     // After an edit of a program, `replay` searches nearby for this failure.
-    let failed = outcome.checks.iter().find(|check| check.verdict.is_fail());
+    let failed = outcome.checks.iter().find(|check| check.verdict.is_fail() && !outcome.as_expected);
     let check = loaded.scenario.model.external().and(failed).map(|check| check.name.clone());
+    let check = check.or_else(|| loaded.saved_failure.clone().filter(|_| loaded.seed == Some(record.seed)));
     let (seed, fingerprint, path) = (record.seed, Some(record.fingerprint), dir.join(CAPSULE));
     let capsule = Capsule { loaded: loaded.clone(), seed, fingerprint, check, build: None };
     // `folder::open` has checked that the run is this capsule's own.
@@ -333,7 +334,8 @@ fn write_report(
     dir: &Path,
 ) -> Result<Vec<PathBuf>, CliError> {
     let findings = findings(stored.checks);
-    let caveats: Vec<String> = stored.caveats.iter().map(ToString::to_string).collect();
+    let reasons: Vec<&str> = findings.iter().map(|finding| finding.detail.as_str()).collect();
+    let caveats = caveats::beside(&stored.caveats, &reasons);
     let run = Run {
         caveats: &caveats,
         record: &stored.record,

@@ -77,7 +77,10 @@ impl Sim {
 
     /// Runs one seed. A panic in a node fails the check `panic`.
     pub fn run(&self, seed: u64) -> Result<Run, Error> {
-        Ok(Run::of(attempt(&self.load(seed)?, seed)))
+        let loaded = self.load(seed)?;
+        let mut outcome = attempt(&loaded, seed);
+        bugs::regressions::settle(&loaded, &mut outcome);
+        Ok(Run::of(outcome))
     }
 
     /// Runs all seeds in parallel, as `squall explore` does.

@@ -20,7 +20,7 @@ pub struct Exploration {
 
 impl Run {
     pub(super) fn of(outcome: Outcome) -> Run {
-        Run { caveats: outcome.caveats.iter().map(ToString::to_string).collect(), outcome }
+        Run { caveats: outcome.caveat_sentences(), outcome }
     }
 
     /// Returns whether the verdicts are those that the scenario expects.
@@ -49,7 +49,7 @@ impl Run {
         self.outcome.metrics.get(name).copied()
     }
 
-    /// Returns the reasons to doubt the verdicts and the metrics.
+    /// Returns the facts that limit the verdicts and the metrics.
     #[must_use]
     pub fn caveats(&self) -> &[String] {
         &self.caveats
@@ -73,6 +73,12 @@ impl Exploration {
         self.explored.as_expected
     }
 
+    /// Returns `fail` if a seed fails, `pass` if enough seeds have evidence, and otherwise `unknown`.
+    #[must_use]
+    pub fn verdict(&self) -> &str {
+        self.explored.verdict()
+    }
+
     /// Returns the seeds that fail a check.
     #[must_use]
     pub fn failing_seeds(&self) -> Vec<u64> {
@@ -85,7 +91,7 @@ impl Exploration {
         Some(self.explored.metrics.get(metric)?.mean)
     }
 
-    /// Returns the reasons to doubt the verdicts and the metrics.
+    /// Returns the facts that limit the verdicts and the metrics.
     #[must_use]
     pub fn caveats(&self) -> &[String] {
         &self.caveats

@@ -27,6 +27,7 @@ mod templates;
 mod trial;
 mod tried;
 mod variation;
+mod verdict;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -296,19 +297,6 @@ impl Hunt {
             keeps_settings: self.keeps_settings,
             lists_runs: self.listed.is_some(),
         }
-    }
-
-    /// Returns whether there are runs, but none has a verdict.
-    #[must_use]
-    pub fn has_judged_nothing(&self) -> bool {
-        self.runs > 0 && self.unjudged.values().map(|unjudged| unjudged.runs).sum::<u64>() == self.runs
-    }
-
-    /// Returns the checks that had no verdict in any run.
-    pub fn undecided_checks(&self) -> impl Iterator<Item = &str> {
-        let invalid = self.unjudged.get(&Cause::Invalid).map_or(0, |invalid| invalid.runs);
-        let is_always = move |runs: u64| runs + invalid == self.runs;
-        self.undecided.iter().filter(move |(_, runs)| is_always(**runs)).map(|(name, _)| name.as_str())
     }
 
     fn advise(&mut self, loaded: &ValidScenario) {

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use checks::verdict::Verdict;
 use scenarios::format::limits;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::caveats::Caveat;
@@ -40,7 +39,7 @@ impl Hunt {
         let own = outcome
             .caveats
             .iter()
-            .filter(|caveat| !matches!(caveat, Caveat::NoVerdict | Caveat::Setting(_)))
+            .filter(|caveat| !matches!(caveat, Caveat::Setting(_)))
             .filter(|caveat| {
                 has_own_ignored || !matches!(caveat, Caveat::Lapse { name, .. } if name == IGNORED)
             })
@@ -48,7 +47,13 @@ impl Hunt {
             .filter_map(|caveat| caveat.of_first_faults(loaded.scenario.faults.len()))
             .chain(loaded.warnings.iter().cloned().map(Caveat::Setting));
         self.caveats.add(trial.seed, None, &own.collect::<Vec<_>>());
-        let is_unknown = |check: &CheckResult| matches!(check.verdict, Verdict::Unknown(_));
+        // A hunt lowers the load, so the evidence of its runs adds up. Only a run without any has no verdict.
+        let without_evidence = |check: &CheckResult| {
+            let mut doubts = outcome.caveats.iter().filter(|caveat| caveat.concerns(&check.name));
+            doubts.find(|doubt| matches!(doubt, Caveat::NoReadAfterWrite | Caveat::NoSuccess { .. }))
+        };
+        let is_unknown =
+            |check: &CheckResult| check.verdict.is_unknown() || without_evidence(check).is_some();
         let unknown = outcome.checks.iter().filter(|check| is_unknown(check) && check.name != limits::CHECK);
         for name in BTreeSet::from_iter(unknown.map(|check| &check.name)) {
             *self.undecided.entry(name.clone()).or_default() += 1;
@@ -69,7 +74,11 @@ impl Hunt {
         if let Some(last) = reason {
             match last.name.as_str() {
                 limits::CHECK => self.count_unjudged(Cause::Limit, &last.detail),
-                _ => self.count_unjudged(Cause::Undecided, &format!("{}: {}", last.name, last.detail)),
+                _ => {
+                    let detail =
+                        without_evidence(last).map_or_else(|| last.detail.clone(), ToString::to_string);
+                    self.count_unjudged(Cause::Undecided, &format!("{}: {detail}", last.name));
+                }
             }
         }
         outcome.checks.iter().for_each(|check| self.record_failure(loaded, trial, outcome, check));

@@ -5,16 +5,16 @@ use std::collections::BTreeSet;
 use scenarios::campaigns::coverage::Feature;
 use scenarios::explore::hidden::ignoring;
 use scenarios::format::capsule::Capsule;
-use scenarios::format::schema::{Expect, Scenario};
+use scenarios::format::schema::Scenario;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::deadlines::count_from_last_fault;
 use scenarios::runner::failure::oracle::{failure_title, validation_error};
 use scenarios::runner::interrupt::SHARED_PULSE;
 use scenarios::runner::runtime::warmed;
-use scenarios::runner::{CheckResult, Outcome, RunRequest, panics};
+use scenarios::runner::{CheckResult, Outcome, RunRequest};
+use sim_core::SimDuration;
 use sim_core::faults::PlannedFault;
 use sim_core::faults::intervention::Change;
-use sim_core::{Ratio, SimDuration};
 
 use super::states::Watcher;
 use super::strategy::Strategy;
@@ -132,10 +132,6 @@ impl Trial {
         scenario.run.limits = loaded.scenario.run.limits.clone();
         // The original description may be wrong now that the faults differ.
         scenario.description = failure_title(check);
-        if check.name != panics::CHECK {
-            scenario.expect =
-                Expect::Violates { check: check.name.clone(), share: (Ratio::ZERO, Ratio::ONE) };
-        }
         Capsule {
             loaded: ValidScenario::of(&loaded.name, scenario),
             seed: self.seed,

@@ -6,6 +6,8 @@
 //! saved run's bug is still there, with the runs that `variants` generates.
 
 mod nearby;
+mod saved_run;
+mod settle;
 mod variants;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,7 +26,8 @@ use scenarios::runner::knobs::Knobs;
 use scenarios::runner::{CheckResult, Outcome, attempt, panics};
 
 use crate::safety::judges;
-pub use nearby::{Recheck, confirm_pass, failing_nearby, failure_of, recheck};
+pub use nearby::{Recheck, failing_nearby, failure_of, recheck};
+pub use settle::{NEARBY, settle};
 
 /// File extension of regression files.
 const EXTENSION: &str = "capsules";
@@ -64,16 +67,6 @@ pub struct Failing {
     pub failure: Failure,
 }
 
-/// The result of replaying all saved regression runs.
-#[derive(Clone, Debug, Default)]
-pub struct ReplayResult {
-    /// Runs that still fail.
-    pub failing: Vec<Failing>,
-    /// Name and reasons for each run that passed inconclusively, because the scenario changed or the run has no
-    /// verdict.
-    pub stale: Vec<(String, Vec<String>)>,
-}
-
 /// The result of [`Regressions::review`].
 #[derive(Clone, Debug, Default)]
 pub struct Review {
@@ -85,6 +78,16 @@ pub struct Review {
     pub others: Vec<(String, Recheck)>,
     /// Names of the saved runs that have no result, because the review ended early.
     pub undecided: Vec<String>,
+}
+
+impl Review {
+    /// Returns the name of each saved run that tests nothing any more, with the reasons.
+    pub fn stale(&self) -> impl Iterator<Item = (&str, &[String])> {
+        self.others.iter().filter_map(|(name, state)| match state {
+            Recheck::Stale(reasons) => Some((name.as_str(), reasons.as_slice())),
+            _ => None,
+        })
+    }
 }
 
 /// Returns the first failed check, or the first with this name.
@@ -175,21 +178,6 @@ impl Regressions {
             changed.extend(now.iter().filter(differs).map(|(name, _)| name.clone()));
         }
         changed.into_iter().collect::<Vec<_>>().join(", ")
-    }
-
-    /// Replays all saved runs, without searching the runs near them.
-    #[must_use]
-    pub fn replay(&self) -> ReplayResult {
-        let mut repeated = ReplayResult::default();
-        for (index, saved) in self.runs.iter().enumerate() {
-            let (name, capsule) = (self.name(index), saved.capsule.clone());
-            match nearby::judge(&capsule, &capsule.loaded, attempt(&capsule.loaded, capsule.seed)) {
-                Err(failure) => repeated.failing.push(Failing { name, failure, capsule }),
-                Ok(unapplied) if !unapplied.is_empty() => repeated.stale.push((name, unapplied)),
-                Ok(_) => {}
-            }
-        }
-        repeated
     }
 
     /// Replays all saved runs, and searches near those that pass with another fingerprint. Saves a failing run that the
@@ -373,7 +361,7 @@ mod tests {
         assert_eq!(saved.add(capsule(seeds[0])).expect("written"), names[0], "it is there already");
         assert_eq!(std::fs::read_to_string(saved.path()).expect("the file"), text);
 
-        let failing = beside(&[]).1.expect("a scenario with a file").replay().failing;
+        let failing = beside(&[]).1.expect("a scenario with a file").review().0.failing;
         let found: Vec<&String> = failing.iter().map(|run| &run.name).collect();
         assert_eq!(found, names.iter().collect::<Vec<_>>());
         assert!(failing[0].check().is_some_and(|check| check.name == "linearizable"));
@@ -386,7 +374,7 @@ mod tests {
         // Saved runs are skipped when overrides are given. They pass once the fix is in the scenario file itself.
         assert!(beside(&["model.Solo.durable=true".into()]).1.is_none());
         std::fs::write(&path, FORGETFUL.replace("durable: false", "durable: true")).expect("a file");
-        assert!(beside(&[]).1.expect("a scenario with a file").replay().failing.is_empty());
+        assert!(beside(&[]).1.expect("a scenario with a file").review().0.failing.is_empty());
         std::fs::remove_dir_all(&folder).expect("removed");
     }
 

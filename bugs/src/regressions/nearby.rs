@@ -3,20 +3,20 @@
 //! A saved run fails by its exact timing, so almost any change to the system can make it pass. A pass therefore counts
 //! only after a search of the runs near it. The search depends on the capsule and the model alone.
 
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
 
-use checks::verdict::Verdict;
-use models::interface::external;
 use scenarios::format::capsule::Capsule;
 use scenarios::format::limits;
-use scenarios::format::schema::{Expect, Scenario};
+use scenarios::format::schema::Scenario;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::deadlines::count_from_last_fault;
 use scenarios::runner::failure::oracle::{failure_title, validation_error};
 use scenarios::runner::parallel::{par_filter, par_find_first};
-use scenarios::runner::{CheckResult, Outcome, attempt, panics};
+use scenarios::runner::{CheckResult, Outcome, attempt};
 
 use super::Failure;
+use super::saved_run::{Pass, judge, rerun};
 use super::variants::{reseeded, variant};
 use crate::safety::judges;
 
@@ -52,7 +52,7 @@ pub enum Recheck {
 /// counts as a failure.
 #[must_use]
 pub fn failure_of(capsule: &Capsule) -> Option<Failure> {
-    judge(capsule, &capsule.loaded, attempt(&capsule.loaded, capsule.seed)).err()
+    judge(capsule, &capsule.loaded, rerun(capsule)).err()
 }
 
 /// Replays the capsule. If the run passes without the capsule's fingerprint, searches the runs near it.
@@ -62,38 +62,28 @@ pub fn recheck(capsule: &Capsule) -> Recheck {
 }
 
 /// Searches the runs near a capsule's, whose own run now passes with `outcome`. Other checks count too, because a
-/// wrong fix can trade one failure for another. Only conclusive runs count as passes.
-#[must_use]
-pub fn confirm_pass(capsule: &Capsule, outcome: &Outcome) -> Recheck {
+/// wrong fix can trade one failure for another.
+pub(super) fn confirm_pass(capsule: &Capsule, outcome: &Outcome) -> Recheck {
     let nearby = Nearby { has_all_checks: true, ..Nearby::of(capsule, outcome) };
-    match nearby.search(&|| false).expect("only a stop leaves it open") {
-        Ok((capsule, failure)) => Recheck::FailsNearby(Box::new(capsule), failure),
-        Err(0) => {
-            Recheck::Stale(vec!["no nearby run has its faults, its interventions and a verdict".into()])
-        }
-        Err(conclusive) => Recheck::Moved(conclusive),
-    }
+    let doubts = judge(capsule, &capsule.loaded, outcome.clone()).map_or(Vec::new(), |pass| pass.doubts);
+    nearby.conclude(doubts, &|| false).expect("only a stop leaves it open")
 }
 
 /// Like [`recheck`], but returns `None` if `is_over` ends the search before it finds a failure.
 pub(super) fn recheck_until(capsule: &Capsule, is_over: &(dyn Fn() -> bool + Sync)) -> Option<Recheck> {
-    let outcome = attempt(&capsule.loaded, capsule.seed);
+    let outcome = rerun(capsule);
     let is_same = capsule.fingerprint == Some(outcome.record.fingerprint);
     let nearby = Nearby::of(capsule, &outcome);
     let doubts = match judge(capsule, &capsule.loaded, outcome) {
-        Ok(doubts) => doubts,
+        Ok(pass) => pass.doubts,
         Err(failure) => return Some(Recheck::Fails(failure)),
     };
     if is_same {
         return Some(if doubts.is_empty() { Recheck::Passes } else { Recheck::Stale(doubts) });
     }
-    Some(match nearby.search(is_over)? {
-        Ok((capsule, failure)) => Recheck::FailsNearby(Box::new(capsule), failure),
-        Err(conclusive) if !doubts.is_empty() && conclusive * CONCLUSIVE_ONE_IN < nearby.runs => {
-            Recheck::Stale(doubts)
-        }
-        Err(_) if capsule.fingerprint.is_some() => Recheck::Moved(nearby.runs),
-        Err(_) => Recheck::Passes,
+    Some(match nearby.conclude(doubts, is_over)? {
+        Recheck::Moved(_) if capsule.fingerprint.is_none() => Recheck::Passes,
+        state => state,
     })
 }
 
@@ -104,44 +94,6 @@ pub fn failing_nearby(capsule: &Capsule) -> (u64, u64) {
     let nearby = Nearby::of(capsule, &attempt(&capsule.loaded, capsule.seed));
     let fails = |number: &u64| nearby.run(*number).is_some_and(|result| result.is_err());
     (par_filter(nearby.numbers(), fails).len() as u64, nearby.runs)
-}
-
-/// Judges a run of `loaded` by the capsule's check. Returns `Err` if the run fails, and otherwise any reasons why
-/// the pass is inconclusive.
-pub(super) fn judge(
-    capsule: &Capsule,
-    loaded: &ValidScenario,
-    outcome: Outcome,
-) -> Result<Vec<String>, Failure> {
-    let named = |name: &str| outcome.checks.iter().find(|check| check.name == name);
-    if named(panics::CHECK).is_some() {
-        return Err(Failure::Panic);
-    }
-    let own = || outcome.checks.iter().filter(|check| Some(&check.name) == capsule.check.as_ref());
-    let fails = if capsule.check.is_some() {
-        own().any(|check| check.verdict.is_fail())
-    } else {
-        !outcome.as_expected
-    };
-    if fails {
-        return Err(Failure::Check(Box::new(outcome)));
-    }
-    if let Some(limit) = named(limits::CHECK) {
-        return Ok(vec![limit.detail.clone()]);
-    }
-    let undecided = own().filter(|check| check.verdict != Verdict::Pass);
-    let mut doubts: Vec<String> =
-        undecided.map(|check| format!("\"{}\" is undecided: {}", check.name, check.detail)).collect();
-    // A run has these two checks only if they do not pass.
-    let is_listed = |name: &&String| *name != panics::CHECK && *name != external::CHECK;
-    if let Some(name) = capsule.check.as_ref().filter(is_listed).filter(|name| named(name).is_none()) {
-        doubts.push(format!("its scenario has no check \"{name}\""));
-    }
-    if !loaded.scenario.faults.is_empty() && outcome.record.faults.is_empty() {
-        doubts.push("none of its faults was injected".into());
-    }
-    doubts.extend(outcome.unapplied(loaded));
-    Ok(doubts)
 }
 
 /// The runs near a saved run, numbered from 1.
@@ -183,13 +135,14 @@ impl<'a> Nearby<'a> {
         }
     }
 
-    fn judge(&self, loaded: &ValidScenario, outcome: Outcome) -> Result<Vec<String>, Failure> {
+    fn judge(&self, loaded: &ValidScenario, outcome: Outcome) -> Result<Pass, Failure> {
         if self.has_all_checks {
             if outcome.checks.iter().any(|check| self.is_failure(check)) {
                 return Err(Failure::Check(Box::new(outcome)));
             }
-            if outcome.verdict() != "pass" {
-                return Ok(vec!["it does not pass".into()]);
+            if let Some(failed) = outcome.checks.iter().find(|check| check.verdict.is_fail()) {
+                let doubts = vec![format!("{}: {}", failed.name, failed.detail)];
+                return Ok(Pass { has_verdict: false, fails_otherwise: true, doubts });
             }
         }
         judge(self.saved, loaded, outcome)
@@ -200,8 +153,8 @@ impl<'a> Nearby<'a> {
         check.verdict.is_fail() && (!self.varies_timing || judges(&self.saved.loaded, &check.name))
     }
 
-    /// Judges one run like [`judge`]. Returns `None` if it is invalid or too long.
-    fn run(&self, number: u64) -> Option<Result<Vec<String>, Failure>> {
+    /// Judges one run like [`judge`]. Returns `None` if it is invalid.
+    fn run(&self, number: u64) -> Option<Result<Pass, Failure>> {
         let (mut scenario, seed) = self.scenario_and_seed(number);
         if validation_error(&scenario).is_some() {
             return None;
@@ -212,28 +165,34 @@ impl<'a> Nearby<'a> {
         let mut outcome = attempt(&loaded, seed);
         // A fault that now ends later must not make a sound system miss a deadline.
         count_from_last_fault(&loaded.scenario, &mut outcome);
-        let is_whole = outcome.checks.iter().all(|check| check.name != limits::CHECK);
-        is_whole.then(|| self.judge(&loaded, outcome))
+        if let Some(limit) = outcome.checks.iter().find(|check| check.name == limits::CHECK) {
+            return Some(Ok(Pass::without_verdict(limit.detail.clone())));
+        }
+        Some(self.judge(&loaded, outcome))
     }
 
-    /// Returns the first run that fails, or else the number of runs that pass conclusively. Returns `None` if `is_over`
-    /// ends the search first.
-    fn search(&self, is_over: &(dyn Fn() -> bool + Sync)) -> Option<Result<(Capsule, Failure), u64>> {
-        let (conclusive, is_cut) = (AtomicU64::new(0), AtomicBool::new(false));
-        let fails = |number: &u64| match self.run(*number) {
-            Some(Ok(doubts)) => {
-                conclusive.fetch_add(u64::from(doubts.is_empty()), Ordering::Relaxed);
-                false
+    /// Searches the runs, and judges a saved run that has passed with these `doubts`. Returns `None` if `is_over` ends the
+    /// search before it finds a failure.
+    fn conclude(&self, doubts: Vec<String>, is_over: &(dyn Fn() -> bool + Sync)) -> Option<Recheck> {
+        let (passes, is_cut) = (Mutex::new(Vec::new()), AtomicBool::new(false));
+        let fails = |number: &u64| {
+            if is_over() {
+                is_cut.store(true, Ordering::Relaxed);
+                return false;
             }
-            result => result.is_some(),
+            let Some(result) = self.run(*number) else { return false };
+            result.map(|pass| passes.lock().map(|mut passes| passes.push((*number, pass)))).is_err()
         };
-        let fails_in_time = |number: &u64| {
-            let is_over = is_over();
-            is_cut.fetch_or(is_over, Ordering::Relaxed);
-            !is_over && fails(number)
-        };
-        let found = par_find_first(self.numbers(), fails_in_time).and_then(|number| self.capsule(number));
-        (found.is_some() || !is_cut.into_inner()).then(|| found.ok_or(conclusive.into_inner()))
+        if let Some(number) = par_find_first(self.numbers(), fails) {
+            return Some(match self.capsule(number) {
+                Some((capsule, failure)) => Recheck::FailsNearby(Box::new(capsule), failure),
+                None => Recheck::Stale(vec!["a nearby run failed, and then passed".into()]),
+            });
+        }
+        let mut passes = passes.into_inner().unwrap_or_default();
+        passes.sort_by_key(|(number, _)| *number);
+        let passes = Vec::from_iter(passes.into_iter().map(|(_, pass)| pass));
+        (!is_cut.into_inner()).then(|| weigh(&passes, doubts))
     }
 
     /// Repeats a failing run without the search's limit, and returns its capsule.
@@ -248,9 +207,6 @@ impl<'a> Nearby<'a> {
             scenario.description = failure_title(failed);
             if self.has_all_checks {
                 check = Some(failed.name.clone());
-                if let Expect::Violates { check, .. } = &mut scenario.expect {
-                    check.clone_from(&failed.name);
-                }
             }
         }
         let failure = self.judge(&loaded, outcome).err()?;
@@ -258,4 +214,23 @@ impl<'a> Nearby<'a> {
             ValidScenario { seed: Some(seed), ..ValidScenario::of(&self.saved.loaded.name, scenario) };
         Some((Capsule { loaded, seed, fingerprint, check, build: None }, failure))
     }
+}
+
+/// Judges a saved run that has passed with these `doubts`, by the runs near it. None of them has its failure.
+fn weigh(passes: &[Pass], doubts: Vec<String>) -> Recheck {
+    let count = |has: fn(&Pass) -> bool| passes.iter().filter(|pass| has(pass)).count() as u64;
+    let (runs, judged) = (passes.len() as u64, count(|pass| pass.has_verdict));
+    if !doubts.is_empty() && count(|pass| pass.doubts.is_empty()) * CONCLUSIVE_ONE_IN < runs.max(1) {
+        return Recheck::Stale(doubts);
+    }
+    if 2 * judged > runs {
+        return Recheck::Moved(judged);
+    }
+    let failing = match count(|pass| pass.fails_otherwise) {
+        0 => String::new(),
+        failing => format!(", and {failing} fail another check"),
+    };
+    let example = passes.iter().find(|pass| !pass.has_verdict).and_then(|pass| pass.doubts.first());
+    let example = example.map_or(String::new(), |reason| format!(" ({reason})"));
+    Recheck::Stale(vec![format!("only {judged} of {runs} nearby runs pass{failing}{example}")])
 }

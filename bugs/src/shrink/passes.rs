@@ -9,7 +9,7 @@ use scenarios::syntax::{Kind, Node, read_node};
 use sim_core::clients::script::Scripted;
 use sim_core::faults::intervention::Change;
 use sim_core::faults::{Fault, PlannedFault, Trigger};
-use sim_core::{Crash, Distribution, Load, Ratio, SimDuration, Target};
+use sim_core::{Crash, Distribution, Load, SimDuration, Target};
 
 use super::ddmin::{CHUNKS_MAX, ddmin};
 use super::found::Found;
@@ -56,20 +56,17 @@ fn first_failing(judge: &FailureOracle<'_>, candidates: Vec<Scenario>) -> Option
     parallel::par_find_first(candidates, |candidate| judge.fails(candidate))
 }
 
-/// Removes all checks except the failing check, and sets the scenario to expect its failure.
+/// Removes all checks except the failing check, and the expectation.
 fn only_check(judge: &FailureOracle<'_>, scenario: &Scenario) -> Option<Scenario> {
     let mut smaller = scenario.clone();
     smaller.demonstrates.retain(|check| check.name() == judge.target.check);
     if [panics::CHECK, external::CHECK].contains(&judge.target.check.as_str()) {
-        // A scenario cannot expect a panic or a broken program. Keep only safety checks, which must pass in the shrunk
-        // run once that is fixed.
+        // Keep only safety checks, which must pass in the shrunk run once the panic or the program is fixed.
         smaller.checks.retain(CheckSpec::holds_under_any_faults);
-        smaller.expect = Expect::Holds;
     } else {
         smaller.checks.retain(|check| check.name() == judge.target.check);
-        smaller.expect =
-            Expect::Violates { check: judge.target.check.clone(), share: (Ratio::ONE, Ratio::ONE) };
     }
+    smaller.expect = Expect::Holds;
     (smaller != *scenario).then_some(smaller).filter(|smaller| judge.fails(smaller))
 }
 

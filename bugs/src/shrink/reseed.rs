@@ -52,6 +52,5 @@ pub(super) fn rehunt(judge: &FailureOracle<'_>, start: &Found, seed: u64, effort
     let found = hunt(&bare, options, judge.stop, &mut goes_on).ok()?;
     judge.runs.fetch_add(found.runs, Ordering::Relaxed);
     let capsule = &found.bugs.iter().find(is_it)?.capsule;
-    let expect = start.scenario.expect.clone();
-    Found::of(judge, Scenario { expect, ..capsule.loaded.scenario.clone() }, capsule.seed)
+    Found::of(judge, capsule.loaded.scenario.clone(), capsule.seed)
 }

@@ -3,7 +3,7 @@
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use scenarios::format::capsule::Capsule;
-use scenarios::format::schema::Scenario;
+use scenarios::format::schema::{Expect, Scenario};
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::failure::oracle::{FailureOracle, failure_title};
 use scenarios::runner::failure::{FailureId, Strictness};
@@ -103,6 +103,7 @@ impl Origin {
         if let Some(check) = self.target.find(&outcome, self.strictness) {
             scenario.description = failure_title(check);
         }
+        scenario.expect = Expect::Holds;
         let loaded = ValidScenario::of(&self.name, scenario);
         let outcome = Outcome { record: with_scenario_id(&loaded, outcome.record), ..outcome };
         let (fingerprint, check) = (Some(outcome.record.fingerprint), self.target.check.clone());

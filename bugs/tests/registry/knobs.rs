@@ -109,8 +109,8 @@ fn a_kept_run_fails_with_the_value_that_the_hunt_chose() {
     let kept = |declares| {
         std::fs::write(&path, text(declares)).expect("a file");
         let loaded = load(&path.display().to_string(), &[]).expect("a scenario");
-        let kept = Regressions::of_scenario(&loaded).expect("a readable file").expect("a scenario file");
-        (kept.replay().failing.len(), kept.changes_from(&loaded), kept)
+        let mut kept = Regressions::of_scenario(&loaded).expect("a readable file").expect("a scenario file");
+        (kept.review().0.failing.len(), kept.changes_from(&loaded), kept)
     };
     let (_, found) = hunted(SIZES, &[]).expect("a hunt");
     kept(SIZES).2.add(found.bugs[0].capsule.clone()).expect("a writable file");

@@ -53,8 +53,13 @@ pub trait External {
         None
     }
 
-    /// Returns a name and a sentence for each reason to doubt a run that has reached its end.
-    fn doubts(&self, _record: &Record) -> Vec<(&'static str, String)> {
+    /// Returns a name and a sentence for each of the processes' own checks that a whole run has left untested.
+    fn untested(&self, _record: &Record) -> Vec<(&'static str, String)> {
+        Vec::new()
+    }
+
+    /// Returns a name and a sentence for each suspicious event of a whole run that no check forbids.
+    fn lapses(&self, _record: &Record) -> Vec<(&'static str, String)> {
         Vec::new()
     }
 

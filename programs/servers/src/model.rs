@@ -249,8 +249,12 @@ impl External for Servers {
         Breach::is_of_raft(&violation.property)
     }
 
-    fn doubts(&self, record: &Record) -> Vec<(&'static str, String)> {
-        [antithesis::doubts(record), Reports::doubts(record)].concat()
+    fn untested(&self, record: &Record) -> Vec<(&'static str, String)> {
+        [antithesis::untested(record), Reports::untested(record)].concat()
+    }
+
+    fn lapses(&self, record: &Record) -> Vec<(&'static str, String)> {
+        antithesis::lapses(record)
     }
 
     fn ignored(&self) -> (&'static str, &[String]) {
@@ -309,11 +313,7 @@ impl External for Servers {
     }
 
     fn caveat(&self) -> Option<&'static str> {
-        Some(if self.file_system == FileSystem::Ext4 {
-            "Computing takes no simulated time: correctness and timers are meaningful, and throughput is not."
-        } else {
-            "Computing takes no simulated time: correctness and timers are meaningful, and throughput is not. The disk is \
-             harsher than ext4; `squall diagnose` says whether a failure needs that."
-        })
+        let harsher = "The disk is harsher than ext4; `squall diagnose` says whether a failure needs that.";
+        (self.file_system != FileSystem::Ext4).then_some(harsher)
     }
 }

@@ -303,7 +303,7 @@ impl Reports {
 
     /// Returns a name and a sentence for each invariant that had nothing to check in a run.
     #[must_use]
-    pub fn doubts(record: &Record) -> Vec<(&'static str, String)> {
+    pub fn untested(record: &Record) -> Vec<(&'static str, String)> {
         let doubts = [
             (
                 KEYS,

@@ -98,14 +98,10 @@ impl<'a> Run<'a> {
     /// counts as `fail`.
     #[must_use]
     pub fn verdict(&self) -> &'static str {
-        let any = |word: &str| self.findings.iter().any(|finding| finding.verdict.word() == word);
-        if self.record.violation.is_some() || any("fail") {
-            "fail"
-        } else if any("unknown") || self.findings.is_empty() {
-            "unknown"
-        } else {
-            "pass"
+        if self.record.violation.is_some() {
+            return "fail";
         }
+        checks::verdict::worst(self.findings.iter().map(|finding| &finding.verdict))
     }
 }
 

@@ -54,6 +54,8 @@ pub struct Candidate {
 pub trait Summarize: Serialize + DeserializeOwned + Send {
     /// Whether `of` may look at the values in the history.
     const READS_VALUES: bool = false;
+    /// Whether the summary is for a study, which tries the ranges of unknown numbers itself.
+    const IS_FOR_STUDY: bool = false;
     /// Summarizes a finished run.
     fn of(outcome: Outcome) -> Self;
     /// Creates the summary of a run that panicked.
@@ -143,7 +145,8 @@ impl<'a> Campaign<'a> {
     ) -> Vec<(RunKey, T)> {
         self.run_by(scenarios, seeds, &|loaded, seed, pulse| {
             let request = RunRequest::new(loaded, seed).pulse(pulse);
-            if T::READS_VALUES { request.outcome() } else { request.summary_only().outcome() }
+            let request = if T::READS_VALUES { request } else { request.summary_only() };
+            if T::IS_FOR_STUDY { request.outcome_at_stated_values() } else { request.outcome() }
         })
     }
 

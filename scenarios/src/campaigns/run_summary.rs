@@ -35,6 +35,9 @@ pub struct RunSummary {
     pub verdict: String,
     /// True if the run matched the scenario's expectation.
     pub as_expected: bool,
+    /// The checks that lack evidence, if nothing else keeps the run from being as expected.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub untested: Vec<String>,
     /// The run's metrics. All values are finite.
     pub metrics: BTreeMap<String, f64>,
     /// The panic message, if the run panicked.
@@ -66,6 +69,11 @@ impl RunSummary {
         self.caveats.iter().any(Caveat::is_policy_error)
     }
 
+    /// Returns whether the run differs from its expectation by more than a lack of evidence.
+    pub fn is_unexpected(&self) -> bool {
+        !self.as_expected && self.untested.is_empty()
+    }
+
     /// Returns true if a check failed, even if the scenario expects that.
     #[must_use]
     pub fn has_failed(&self) -> bool {
@@ -79,6 +87,7 @@ impl RunSummary {
             fingerprint: self.fingerprint.clone(),
             verdict: self.verdict.clone(),
             as_expected: self.as_expected,
+            untested: self.untested.clone(),
             metrics: self.metrics.clone(),
             panic: self.panic.clone(),
             limit: self.limit.clone(),
@@ -183,6 +192,8 @@ pub(crate) fn unbounded_metrics(outcome: &Outcome) -> Vec<String> {
 }
 
 impl Summarize for RunSummary {
+    const IS_FOR_STUDY: bool = true;
+
     fn of(mut outcome: Outcome) -> RunSummary {
         let names = |has: fn(&Verdict) -> bool| {
             outcome
@@ -207,6 +218,7 @@ impl Summarize for RunSummary {
             fingerprint: outcome.record.fingerprint.to_string(),
             verdict,
             as_expected: outcome.as_expected,
+            untested: outcome.untested.clone(),
             metrics: metrics.chain(marks).collect(),
             panic: None,
             limit,
@@ -224,7 +236,7 @@ impl Summarize for RunSummary {
     }
 
     fn is_failure(&self) -> bool {
-        !self.as_expected
+        self.is_unexpected()
     }
 }
 

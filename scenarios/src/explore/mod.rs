@@ -1,17 +1,18 @@
 //! Runs one scenario with many seeds in parallel. The result does not depend on the number of threads.
 
+mod expectations;
 mod failed_check;
 pub mod hidden;
 
+use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;
 
 use checks::metric::gossip::infection_curve::Curve;
-use checks::stats::summary::wilson;
 use checks::verdict::Verdict;
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use sim_core::{Fingerprint, Ratio};
+use sim_core::Fingerprint;
 
 pub use checks::stats::summary::Summary;
 pub use failed_check::FailedCheck;
@@ -22,11 +23,13 @@ use crate::campaigns::property_tally::PropertyTally;
 use crate::campaigns::run_summary::unbounded_metrics;
 use crate::campaigns::seeds::Seeds;
 use crate::campaigns::{Campaign, RunKey, Summarize};
-use crate::format::schema::{CheckSpec, Expect};
+use crate::format::limits;
+use crate::format::schema::Scenario;
 use crate::format::validated::ValidScenario;
 use crate::runner::Outcome;
 use crate::runner::caveats::Caveat;
 use crate::runner::failure::FailureId;
+use crate::runner::verdicts::doubts::FAULTS;
 use crate::runner::verdicts::program::ignorable;
 use hidden::HiddenFailure;
 
@@ -87,6 +90,9 @@ pub struct SeedSummary {
     pub verdict: String,
     /// True if the verdict matches what the scenario expects of a single run.
     pub as_expected: bool,
+    /// The checks that lack evidence, if nothing else keeps the run from being as expected.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub untested: Vec<String>,
     /// The checks that did not pass.
     #[serde(rename = "not_passed")]
     pub failed: Vec<FailedCheck>,
@@ -152,6 +158,35 @@ impl Exploration {
         self.runs.iter().filter(|run| run.is_failure()).count() as u64
     }
 
+    /// Returns `fail` if a run failed, `pass` if enough runs have evidence and none may hide a failure, and otherwise
+    /// `unknown`.
+    #[must_use]
+    pub fn verdict(&self) -> &'static str {
+        let has_checks = !self.caveats.contains(&Caveat::NoCheck);
+        match self.failed() {
+            0 if self.as_expected && has_checks && !self.stopped => "pass",
+            0 => "unknown",
+            _ => "fail",
+        }
+    }
+
+    /// Returns a sentence for each check that is undecided in a run without a failure, with a count and the first reason.
+    /// It leaves out limits and faults, which the caveats count, and `Sometimes`, which needs only one run.
+    #[must_use]
+    pub fn undecided(&self, scenario: &Scenario) -> Vec<String> {
+        let mut checks: BTreeMap<&str, (u64, &str)> = BTreeMap::new();
+        let open = self.summaries().filter(|(_, run)| run.verdict != "fail").flat_map(|(_, run)| &run.failed);
+        for check in open.filter(|check| ![limits::CHECK, FAULTS].contains(&check.name.as_str())) {
+            if !scenario.is_sometimes_check(&check.name) {
+                checks.entry(&check.name).or_insert((0, &check.detail)).0 += 1;
+            }
+        }
+        let runs = self.runs.len();
+        let sentence =
+            |(name, (count, reason))| format!("{name}: unknown in {count} of {runs} runs: {reason}");
+        checks.into_iter().map(sentence).collect()
+    }
+
     /// Returns the number of distinct behaviors seen, and the estimated probability that the next seed shows a new one.
     /// A behavior is a mark together with its count in a run, bucketed by power of two.
     #[must_use]
@@ -173,6 +208,7 @@ impl Exploration {
             "scenario": self.scenario,
             "scenario_hash": self.scenario_hash,
             "version": crate::format::build_id::VERSION,
+            "verdict": self.verdict(),
             "runs": self.runs.len(),
             "failed": self.failed(),
             "failures": failures,
@@ -289,75 +325,11 @@ impl Exploration {
         exploration.marks = marks;
         exploration.fingerprint = fingerprint;
         exploration.properties = exploration.tally_properties(loaded);
-        exploration.check_expectations(loaded);
+        exploration.shares = expectations::shares(&exploration, &loaded.scenario);
+        exploration.unexpected = expectations::unmet(&exploration, loaded);
+        exploration.as_expected = exploration.unexpected.is_empty();
         exploration
     }
-
-    /// Computes each check's failure rate and compares the results with the scenario's expectations.
-    fn check_expectations(&mut self, loaded: &ValidScenario) {
-        let (scenario, expect) = (&loaded.scenario, loaded.expects());
-        let runs = self.summaries().count() as u64;
-        let mut unexpected = Vec::new();
-        let panics = self.runs.len() as u64 - runs;
-        if panics > 0 {
-            unexpected.push(format!("{panics} of {} runs panicked", self.runs.len()));
-        }
-        let unexpected_seeds: Vec<u64> =
-            self.summaries().filter(|(_, s)| !s.as_expected).map(|(seed, _)| seed).collect();
-        if let Some(first) = unexpected_seeds.first() {
-            unexpected.push(format!(
-                "{} of {runs} runs had an unexpected result, the first with seed {first}",
-                unexpected_seeds.len()
-            ));
-        }
-        let failures = |name: &str| {
-            let fails = |summary: &SeedSummary| summary.failed.iter().any(|c| c.name == name && c.is_fail());
-            self.summaries().filter(|(_, summary)| fails(summary)).count() as u64
-        };
-        // If a fix removed the expected violation, it is acceptable for the marks that led up to it to be missing too.
-        let is_cured = matches!(&expect, Expect::Violates { check, share } if share.0.get() == 0.0 && failures(check) == 0);
-        let mut shares = IndexMap::new();
-        for check in scenario.all_checks() {
-            let name = check.name();
-            let failed = failures(&name);
-            if failed > 0 {
-                shares.insert(name.clone(), failed as f64 / runs as f64);
-            }
-            if let CheckSpec::Sometimes(mark) = check
-                && runs > 0
-                && !is_cured
-                && !self.marks.contains_key(mark)
-            {
-                unexpected.push(format!(
-                    "\"{mark}\" never occurred in {runs} runs, so this check was never exercised"
-                ));
-            }
-        }
-        if let Expect::Violates { check, share } = &expect
-            && let failed = failures(check)
-            && let Some(reason) = rate_mismatch(failed, runs, share.0, share.1)
-        {
-            unexpected.push(format!("{check} failed in {failed} of {runs} runs ({reason})"));
-        }
-        let missing = self.properties.unsatisfied().count();
-        // A failure ends its run, perhaps before the run could satisfy a property.
-        if missing > 0 && self.failed() == 0 {
-            unexpected.push(format!("no run satisfied {missing} of the test's properties"));
-        }
-        self.shares = shares;
-        self.as_expected = unexpected.is_empty();
-        self.unexpected = unexpected;
-    }
-}
-
-/// Returns a message if the observed failure rate is outside the expected range by more than 3 standard errors (Wilson
-/// interval).
-fn rate_mismatch(failed: u64, runs: u64, min: Ratio, max: Ratio) -> Option<String> {
-    let (low, high) = wilson(failed, runs, 3.0);
-    // Tolerate rounding: the upper bound for 100 of 100 comes out slightly below 1.
-    let epsilon = 1e-9;
-    let fits = runs == 0 || (high >= min.get() - epsilon && low <= max.get() + epsilon);
-    (!fits).then(|| format!("expected: {min} to {max}"))
 }
 
 impl SeedRun {
@@ -365,6 +337,12 @@ impl SeedRun {
     #[must_use]
     pub fn is_failure(&self) -> bool {
         self.result.as_ref().map_or(true, |summary| summary.verdict == "fail")
+    }
+
+    /// Returns whether the run differs from its expectation by more than a lack of evidence.
+    #[must_use]
+    pub fn is_unexpected(&self) -> bool {
+        self.result.as_ref().map_or(true, |summary| !summary.as_expected && summary.untested.is_empty())
     }
 }
 
@@ -381,7 +359,7 @@ impl SeedSummary {
     #[must_use]
     pub fn new(outcome: Outcome) -> SeedSummary {
         let verdict = outcome.verdict().to_string();
-        let Outcome { record, checks, mut metrics, as_expected, .. } = outcome;
+        let Outcome { record, checks, mut metrics, as_expected, untested, .. } = outcome;
         // JSON cannot represent NaN or infinity.
         metrics.retain(|_, value| value.is_finite());
         let failed = checks.into_iter().filter(|check| check.verdict != Verdict::Pass);
@@ -391,6 +369,7 @@ impl SeedSummary {
             simulated_ns: record.ended.0,
             verdict,
             as_expected,
+            untested,
             failed: failed.map(FailedCheck::of).collect(),
             metrics,
             curve: Curve::from_record(&record),

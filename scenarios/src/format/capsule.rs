@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 use sim_core::types::describe::{Member, Shape};
-use sim_core::{Describe as _, Fingerprint};
+use sim_core::{Describe as _, Fingerprint, Ratio};
 
 use crate::format::build_id::{build, has_other_programs, program};
 use crate::format::check_name;
 use crate::format::error::ScenarioError;
 use crate::format::escape::visible;
-use crate::format::schema::{ModelSpec, Scenario};
+use crate::format::schema::{Expect, ModelSpec, Scenario};
 use crate::format::validated::{ValidScenario, check, erased};
 use crate::syntax::Document;
 
@@ -134,9 +134,21 @@ impl Capsule {
         let Some(inner) = document.field("scenario") else {
             return Err(document.error_at("", "missing field `scenario`", &[]).into());
         };
-        let scenario = check(inner)?;
-        let mut loaded =
-            ValidScenario { seed: Some(seed), is_capsule: true, ..ValidScenario::of(&name, scenario) };
+        let mut scenario = check(inner)?;
+        let failing: Option<String> = failing.map(|name| check_name::current(&name).into());
+        // Up to 0.1.4, `hunt` and `shrink` stored the failure as the expectation too.
+        if matches!(&scenario.expect, Expect::Violates { check, share: (least, most) }
+            if Some(check) == failing.as_ref() && *most == Ratio::ONE && [Ratio::ZERO, Ratio::ONE].contains(least))
+        {
+            scenario.expect = Expect::Holds;
+        }
+        let saved_failure = failing.clone().filter(|_| scenario.expect == Expect::Holds);
+        let mut loaded = ValidScenario {
+            seed: Some(seed),
+            is_capsule: true,
+            saved_failure,
+            ..ValidScenario::of(&name, scenario)
+        };
         let present = binaries_of(&loaded.scenario, &Vec::from_iter(binaries.keys().map(String::as_str)));
         loaded.has_changed_programs =
             binaries.is_empty() && !present.is_empty() && has_other_programs(&squall);
@@ -153,7 +165,6 @@ impl Capsule {
             ));
         }
         let build = Some(squall).filter(|theirs| theirs != build());
-        let failing = failing.map(|name| check_name::current(&name).into());
         Ok(Capsule { loaded, seed, fingerprint, check: failing, build })
     }
 

@@ -42,6 +42,10 @@ pub struct ValidScenario {
     pub is_capsule: bool,
     /// Whether the scenario is from a capsule that was saved with other programs.
     pub has_changed_programs: bool,
+    /// The check that failed when the scenario's capsule was saved, unless it was meant to.
+    pub saved_failure: Option<String>,
+    /// Whether a pass without evidence is unknown. The runs of a search only look for failures.
+    pub needs_evidence: bool,
 }
 
 impl ValidScenario {
@@ -130,6 +134,8 @@ impl ValidScenario {
             short_names: Vec::new(),
             is_capsule: false,
             has_changed_programs: false,
+            saved_failure: None,
+            needs_evidence: true,
         })
     }
 }
@@ -138,7 +144,13 @@ impl ValidScenario {
     /// Wraps a generated scenario, which must already be valid.
     pub fn of(name: &str, scenario: Scenario) -> ValidScenario {
         let (text, hash) = (scenario.to_short_text(), scenario.hash());
-        ValidScenario { name: name.to_string(), text, hash, ..ValidScenario::bare(scenario) }
+        ValidScenario {
+            name: name.to_string(),
+            text,
+            hash,
+            needs_evidence: true,
+            ..ValidScenario::bare(scenario)
+        }
     }
 
     /// Returns the description for a report, followed by the model's caveat.
@@ -168,6 +180,8 @@ impl ValidScenario {
             short_names: Vec::new(),
             is_capsule: false,
             has_changed_programs: false,
+            saved_failure: None,
+            needs_evidence: false,
         }
     }
 
@@ -194,6 +208,8 @@ impl ValidScenario {
     #[must_use]
     pub fn expectation(&self, as_expected: bool) -> String {
         match (&self.scenario.expect, as_expected) {
+            (Expect::Holds, true) if self.saved_failure.is_some() => "the saved failure is gone".into(),
+            (Expect::Holds, false) if self.saved_failure.is_some() => "not fixed".into(),
             // A capsule makes a claim only about its own seed.
             (Expect::Violates { check, .. }, true) if self.changed && self.is_capsule => {
                 format!("as expected with the changes; without them, \"{check}\" fails")

@@ -70,9 +70,11 @@ pub struct Outcome {
     pub metrics: Metrics,
     /// True if the verdicts match what the scenario expects of a single run.
     pub as_expected: bool,
+    /// The checks that lack evidence, if nothing else keeps the run from being as expected.
+    pub untested: Vec<String>,
     /// The upper bound of each metric that unfinished work makes uncertain. The metric itself is the lower bound.
     pub upper_bounds: Metrics,
-    /// The reasons to doubt the verdicts and the metrics.
+    /// The facts that limit the verdicts and the metrics.
     pub caveats: Vec<Caveat>,
 }
 
@@ -87,7 +89,18 @@ impl Outcome {
             .then(|| format!("but \"{check}\" is expected to fail on {} of seeds", format_range(*min, *max)))
     }
 
+    /// Judges a run. If the scenario has unknown numbers, that takes further runs at the ends of their ranges.
     pub fn of(loaded: &ValidScenario, record: Record, options: &RunOptions) -> Outcome {
+        let mut outcome = Outcome::at_stated_values(loaded, record, options);
+        let is_whole = !outcome.metrics.is_empty();
+        if loaded.needs_evidence && is_whole && verdicts::ranges::weigh(loaded, &mut outcome) {
+            (outcome.as_expected, outcome.untested) = (false, Vec::new());
+        }
+        outcome
+    }
+
+    /// Judges a run for a study, which tries the ranges of unknown numbers itself.
+    pub(crate) fn at_stated_values(loaded: &ValidScenario, record: Record, options: &RunOptions) -> Outcome {
         let mut outcome = Outcome::judged(loaded, record, options);
         outcome.caveats.extend(loaded.warnings.iter().cloned().map(Caveat::Setting));
         outcome
@@ -108,8 +121,7 @@ impl Outcome {
             caveats.extend(record.limit().map(|_| Caveat::Limit { reason: detail.clone() }));
             let is_of_policy = record.abort == Some(Abort::Policy);
             caveats.extend(is_of_policy.then(|| Caveat::PolicyError { reason: detail.clone() }));
-            let limit =
-                CheckResult { name: limits::CHECK.into(), verdict: Verdict::Unknown(detail.clone()), detail };
+            let limit = CheckResult::unknown(limits::CHECK, detail);
             let reason = if is_of_policy { "the run ended early" } else { "the run ended early, at a limit" };
             // A partial run proves nothing, and its metrics are not comparable with those of full runs.
             record = limits::reproducible_record(record);
@@ -136,26 +148,33 @@ impl Outcome {
             metric::measure(&record, &verdicts::phases(scenario), verdicts::load_interval(scenario));
         record.expand_last_reads();
         let mut caveats = caveats::of_run(scenario, &record, unfinished);
-        let mut checks = Vec::new();
-        if !options.unchecked {
-            checks = verdicts::run_checks(scenario, &record, (&metrics, &upper_bounds));
-            verdicts::program::judge_readiness(scenario, &record, &mut checks, &mut caveats);
-            match verdicts::program::stuck(scenario, &record) {
-                Some(stuck) => verdicts::program::put(stuck, &mut checks),
-                None => caveats.extend(verdicts::program::doubts(scenario, &record)),
-            }
-            verdicts::doubts::weigh(scenario, (&record, &metrics), &mut checks, &mut caveats);
-            #[cfg(feature = "programs")]
-            if scenario.model.external().is_some() {
-                caveats.extend(verdicts::program::lapses(&record, &checks));
-                verdicts::program::excuse_refusals(&record, &mut checks);
-            }
-            let is_unknown = |check: &CheckResult| matches!(check.verdict, Verdict::Unknown(_));
-            caveats
-                .extend((!checks.is_empty() && checks.iter().all(is_unknown)).then_some(Caveat::NoVerdict));
+        if options.unchecked {
+            return Outcome {
+                metrics,
+                as_expected: true,
+                upper_bounds,
+                caveats,
+                ..Outcome::cut_short(record, Vec::new())
+            };
         }
-        let as_expected = verdicts::as_expected(scenario.all_checks(), &loaded.expects(), &checks);
-        Outcome { record, checks, metrics, as_expected, upper_bounds, caveats }
+        let mut checks = verdicts::run_checks(scenario, &record, (&metrics, &upper_bounds));
+        let mut lacking = verdicts::doubts::vacuous(scenario, &record, &checks, &caveats);
+        verdicts::program::judge_readiness(scenario, &record, &mut checks, &mut caveats);
+        match verdicts::program::stuck(scenario, &record) {
+            Some(stuck) => verdicts::program::put(stuck, &mut checks),
+            None => caveats.extend(verdicts::program::caveats(scenario, &record)),
+        }
+        verdicts::doubts::weigh(scenario, (&record, &metrics), &mut checks, &mut caveats);
+        if loaded.needs_evidence {
+            lacking.extend(verdicts::doubts::withdraw(scenario, &mut checks, &caveats));
+        }
+        #[cfg(feature = "programs")]
+        if scenario.model.external().is_some() {
+            caveats.extend(verdicts::program::lapses(&record, &checks));
+            verdicts::program::excuse_refusals(&record, &mut checks);
+        }
+        let (as_expected, untested) = verdicts::rule::judge(scenario, &loaded.expects(), &checks, lacking);
+        Outcome { record, checks, metrics, as_expected, untested, upper_bounds, caveats }
     }
 
     fn of_panic(loaded: &ValidScenario, record: Record, panic: &Panic) -> Outcome {
@@ -166,14 +185,30 @@ impl Outcome {
 
     /// Returns the outcome of a run that has no metrics, because it did not reach its end.
     pub fn cut_short(record: Record, checks: Vec<CheckResult>) -> Outcome {
-        let (metrics, upper_bounds) = Default::default();
-        Outcome { record, checks, metrics, as_expected: false, upper_bounds, caveats: Vec::new() }
+        let (metrics, untested, upper_bounds, caveats) = Default::default();
+        Outcome { record, checks, metrics, as_expected: false, untested, upper_bounds, caveats }
     }
 
-    /// Returns the worst verdict of any check: `pass`, `fail` or `unknown`.
+    /// Returns the worst verdict of any check: `pass`, `fail` or `unknown`. Without checks it is `unknown`, unless the
+    /// code has its own assertions.
     #[must_use]
     pub fn verdict(&self) -> &'static str {
-        verdicts::worst_verdict(&self.checks)
+        if self.checks.is_empty() && self.caveats.contains(&Caveat::OnlyAssertions) {
+            return Verdict::Pass.word();
+        }
+        checks::verdict::worst(self.checks.iter().map(|check| &check.verdict))
+    }
+
+    /// Returns whether the run differs from its expectation by more than a lack of evidence.
+    #[must_use]
+    pub fn is_unexpected(&self) -> bool {
+        !self.as_expected && self.untested.is_empty()
+    }
+
+    /// Returns the sentence of each caveat, except those that a check gives as its reason.
+    #[must_use]
+    pub fn caveat_sentences(&self) -> Vec<String> {
+        caveats::beside(&self.caveats, &Vec::from_iter(self.checks.iter().map(|check| check.detail.as_str())))
     }
 
     /// Returns the `invoked_index` of the offending operation, which is the last of the operations that demonstrate a
@@ -238,15 +273,6 @@ impl Outcome {
             }
         };
         missing.map(line).collect()
-    }
-
-    /// Returns a message for each fault that was never injected.
-    #[must_use]
-    pub fn idle_faults(&self, loaded: &ValidScenario) -> Vec<String> {
-        let was_injected = |index: usize| self.record.faults.iter().any(|fault| fault.line == index);
-        let idle = (0..loaded.scenario.faults.len()).filter(|index| !was_injected(*index));
-        let names = caveats::FaultNames::of(&loaded.scenario);
-        idle.map(|index| format!("{} was never injected", names.get(index))).collect()
     }
 
     /// Returns the JSON document that `run --json` prints.

@@ -1,6 +1,5 @@
 //! Makes an interrupted run reproducible by giving its scenario an event limit that stops at the same point.
 
-use checks::verdict::Verdict;
 use sim_core::records::{Limit, Record};
 
 use super::caveats::Caveat;
@@ -37,7 +36,7 @@ pub(super) fn judge(
     let reason = limits::interruption_note(&part.scenario, &record, events);
     let mut ended = Outcome::of(&part, with_scenario_id(&part, limits::as_event_limit(record)), options);
     for check in ended.checks.iter_mut().filter(|check| check.name == limits::CHECK) {
-        (check.verdict, check.detail) = (Verdict::Unknown(reason.clone()), reason.clone());
+        check.withdraw(reason.clone());
     }
     ended.caveats = vec![Caveat::Limit { reason }];
     (outcome, Some(PartialRun { loaded: part, outcome: ended }))

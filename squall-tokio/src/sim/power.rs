@@ -25,6 +25,7 @@ pub(super) fn reduce(test: &Test, capsule: &Capsule) -> Result<(Trial, bool), St
         let (mut loaded, model) =
             (capsule.loaded.clone(), TestHosts::register(Test { spared, ..test.clone() })?);
         loaded.scenario.model = ModelSpec::new(model.clone());
+        loaded.needs_evidence = false;
         Ok::<_, String>(Trial { outcome: attempt(&loaded, capsule.seed), loaded, model })
     };
     let failure =

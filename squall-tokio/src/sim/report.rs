@@ -10,6 +10,8 @@ use bugs::shrink::shrink;
 use checks::findings::Kind;
 use scenarios::campaigns::caveat_tally::CaveatTally;
 use scenarios::campaigns::test_seed::{SEED_VARIABLE, only_seed};
+use scenarios::campaigns::{RunKey, Summarize as _};
+use scenarios::explore::{Exploration, LoggedRun};
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::caveats::Caveat;
 use scenarios::runner::panics;
@@ -34,25 +36,23 @@ pub(super) fn explore(test: Test) -> Result<(), String> {
     only_seed().inspect(|seed| println!("{}", whole_trace(&loaded, *seed)));
     // An escape would stop each seed alike, and a busy loop takes long to do so.
     let first = attempt(&loaded, *seeds.start());
-    if first.verdict() == "unknown" {
+    if first.verdict() == "unknown" && first.is_unexpected() {
         return Err(format!("seed {} has no verdict\n{}", seeds.start(), verdict(&first).join("\n")));
     }
-    let mut runs = vec![(*seeds.start(), first.as_expected, first.caveats)];
-    runs.extend(par_map(&Vec::from_iter(seeds.skip(1)), |seed| {
-        let Outcome { as_expected, caveats, .. } = attempt(&loaded, *seed);
-        (*seed, as_expected, caveats)
-    }));
-    let failing = Vec::from_iter(runs.iter().filter(|(_, passes, _)| !passes));
-    let Some(&&(seed, ..)) = failing.first() else {
-        let mut tally = CaveatTally::default();
-        runs.iter().for_each(|(seed, _, caveats)| tally.add(*seed, None, caveats));
-        warn(&loaded, &tally);
-        return Ok(());
+    let logged =
+        |outcome: Outcome| (RunKey { seed: outcome.record.seed, candidate: 0 }, LoggedRun::of(outcome));
+    let mut runs = vec![logged(first)];
+    runs.extend(par_map(&Vec::from_iter(seeds.skip(1)), |seed| logged(attempt(&loaded, *seed))));
+    let found = Exploration::of(&loaded, runs, false);
+    let failing = Vec::from_iter(found.runs.iter().filter(|run| run.is_unexpected()));
+    let Some(seed) = failing.first().map(|run| run.seed) else {
+        warn(&loaded, &found.caveats);
+        return without_doubt(&found.unexpected);
     };
     Err(format!(
         "{} of {} seeds do not pass, first seed {seed}\n{}\nall its events: {SEED_VARIABLE}={seed} cargo test {}",
         failing.len(),
-        runs.len(),
+        found.runs.len(),
         explain(&test, &loaded, seed)?,
         loaded.name,
     ))
@@ -61,7 +61,7 @@ pub(super) fn explore(test: Test) -> Result<(), String> {
 pub(super) fn hunt(test: Test) -> Result<(), String> {
     let plain = load_plain(&test)?;
     let first = attempt(&plain, 1);
-    if !first.as_expected {
+    if first.is_unexpected() {
         return Err(format!("seed 1 does not pass, even without faults\n{}", explain(&test, &plain, 1)?));
     }
     // Faults belong in the time in which the clients work. The hunt lengthens it for a long fault.
@@ -85,7 +85,15 @@ pub(super) fn hunt(test: Test) -> Result<(), String> {
     match found.unjudged.get(&hunt::Cause::Limit) {
         Some(cut) => Err(format!("{} of {} runs have no verdict: {}", cut.runs, found.runs, cut.detail)),
         None if found.has_judged_nothing() => Err("no run of the hunt has a verdict".into()),
-        None => Ok(()),
+        None => without_doubt(&found.doubts(&loaded.scenario)),
+    }
+}
+
+fn without_doubt(doubts: &[String]) -> Result<(), String> {
+    if doubts.is_empty() {
+        Ok(())
+    } else {
+        Err(format!("the test has no verdict\n  {}", doubts.join("\n  ")))
     }
 }
 
@@ -177,7 +185,8 @@ fn verdict(outcome: &Outcome) -> Vec<String> {
 
 /// A passing test's `eprintln!` is hidden.
 fn warn(loaded: &ValidScenario, caveats: &CaveatTally) {
-    for line in caveats.clone().without(&Caveat::OnlyAssertions).sentences() {
+    for line in caveats.clone().without(&Caveat::OnlyAssertions).without_doubts(&loaded.scenario).sentences()
+    {
         let _ = writeln!(std::io::stderr(), "caveat in {}: {line}", loaded.name);
     }
 }

@@ -1,6 +1,6 @@
 //! Formats an exploration for the terminal.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use checks::metric::failure_rate::FailureRate;
 use checks::metric::is_per_client;
@@ -9,6 +9,7 @@ use models::interface::external::FAILED;
 use scenarios::catalog::main_metrics::MainMetrics;
 use scenarios::explore::{Exploration, SeedRun};
 use scenarios::format::limits::CHECK;
+use scenarios::format::schema::Expect;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::replay::command;
 use sim_core::types::number::{counted, mean_with_interval};
@@ -47,26 +48,6 @@ fn failures_to_list(result: &Exploration, all: bool) -> Vec<&SeedRun> {
     shown
 }
 
-/// Formats each check that was undecided in some runs, with a count and a reason.
-fn undecided(loaded: &ValidScenario, result: &Exploration) -> String {
-    let mut checks: BTreeMap<&str, (u64, &str)> = BTreeMap::new();
-    for summary in result.runs.iter().filter_map(|run| run.result.as_ref().ok()) {
-        // Skip the resource limit check, which is listed separately. Also skip `sometimes` checks, which need just one
-        // of the runs to reach their mark.
-        let open = summary.failed.iter().filter(|check| !check.is_fail());
-        for check in
-            open.filter(|check| check.name != CHECK && !loaded.scenario.is_sometimes_check(&check.name))
-        {
-            checks.entry(&check.name).or_insert((0, &check.detail)).0 += 1;
-        }
-    }
-    let runs = result.runs.len();
-    let line = |(name, (count, reason)): (&str, (u64, &str))| {
-        format!("  {name}: unknown in {count} of {runs} runs: {reason}\n")
-    };
-    checks.into_iter().map(line).collect()
-}
-
 /// Returns the numbers of runs that failed or are undecided, with the first of them.
 pub fn verdicts(loaded: &ValidScenario, result: &Exploration, all: bool) -> Screen {
     let Exploration { caveats, properties, .. } = result;
@@ -76,7 +57,11 @@ pub fn verdicts(loaded: &ValidScenario, result: &Exploration, all: bool) -> Scre
     };
     let open = result.runs.iter().filter(is_open).count();
     let undecided_runs = if open == 0 { String::new() } else { format!(", {open} undecided") };
-    let expected = loaded.expectation(result.as_expected);
+    let expected = match result.verdict() {
+        "unknown" if result.as_expected && !result.stopped => "no verdict: the scenario has no checks".into(),
+        "unknown" if loaded.expects() == Expect::Holds => "no verdict".into(),
+        _ => loaded.expectation(result.as_expected),
+    };
     let mut answer = vec![format!(
         "{}: {} runs, {} failed{undecided_runs} ({expected})",
         loaded.name,
@@ -85,7 +70,7 @@ pub fn verdicts(loaded: &ValidScenario, result: &Exploration, all: bool) -> Scre
     )];
 
     let decided = Proportion { hits: 0, runs: (result.runs.len() - open) as u64 };
-    if result.failed() == 0 && decided.runs > 0 && loaded.scenario.all_checks().next().is_some() {
+    if result.verdict() == "pass" && decided.runs > 0 && loaded.scenario.all_checks().next().is_some() {
         answer.push(format!("  the failure rate is {}, with 95% confidence", decided.bounds()));
     }
     answer.extend(result.unexpected.iter().map(|reason| format!("  {reason}")));
@@ -93,10 +78,13 @@ pub fn verdicts(loaded: &ValidScenario, result: &Exploration, all: bool) -> Scre
     let evidence = failures(loaded, result, all)
         + &hidden(result)
         + &at_limits(result)
-        + &undecided(loaded, result)
+        + &result.undecided(&loaded.scenario).iter().map(|line| format!("  {line}\n")).collect::<String>()
         + &properties.summary();
-    let mut screen =
-        Screen { answer, evidence: vec![evidence], caveats: caveats.sentences(), next: Vec::new() };
+    // Without a failure, the lines above state the doubts.
+    let caveats =
+        if result.failed() == 0 { caveats.clone().without_doubts(&loaded.scenario) } else { caveats.clone() };
+    let caveats = caveats.sentences();
+    let mut screen = Screen { answer, evidence: vec![evidence], caveats, next: Vec::new() };
     if let Some(seed) = loaded.seed.filter(|seed| result.runs.iter().all(|run| run.seed != *seed)) {
         screen.caveats.push(format!("the saved run has seed {seed}, which is not among these"));
         screen.suggest_run("saved run", "run", loaded, seed);

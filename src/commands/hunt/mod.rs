@@ -12,7 +12,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use bugs::hunt::exhaustive::{self, Search};
 use bugs::hunt::shard::{HUNTS, seeds_of};
 use bugs::hunt::{Bug, Hunt, HuntOptions, Strategy, hunt};
-use bugs::regressions::{Failing, Regressions, Review};
+use bugs::regressions::{Failing, Recheck, Regressions, Review};
 use clap::builder::PossibleValue;
 use clap::{Args, ValueEnum, ValueHint};
 use scenarios::campaigns::folder::Folder;
@@ -29,7 +29,7 @@ use crate::cli::arguments::{Detail, ScenarioArgs};
 use crate::cli::determinism_guard;
 use crate::cli::error::{CliError, cli_error, file_error};
 use crate::cli::signals::{self, on_ctrl_c};
-use crate::findings::recheck_warning;
+use crate::findings::recheck_note;
 use crate::out_dir::folder::{self, Contents};
 use crate::out_dir::{deferred_errors, tables};
 use crate::shards::{MANIFEST, Manifest};
@@ -155,10 +155,11 @@ pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
     let (stop, waiting) = (on_ctrl_c()?, signals::waiting());
     let mut budget = Budget::start(args, args.exhaustive.is_none().then_some(args.runs()));
     let mut regressions = Regressions::of_scenario(&loaded)?;
-    let Review { failing, undecided, .. } = regressions
+    let review = regressions
         .as_mut()
         .map(|regressions| rerun_regressions(regressions, &loaded, stop, &budget))
         .unwrap_or_default();
+    let Review { failing, undecided, .. } = &review;
     let mut findings = Findings::open(args.out.as_deref());
     let is_enough = |found: &Hunt| args.first && found.bugs.len() + failing.len() > 0;
     let mut keep_going = |found: &Hunt| {
@@ -182,7 +183,7 @@ pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
         return Ok(code);
     }
     let beside = regressions.as_mut().map(|regressions| {
-        let names = save_regressions(regressions, &loaded, &found, &failing);
+        let names = save_regressions(regressions, &loaded, &found, failing);
         RegressionFile { path: regressions.path().display().to_string(), names, failing: failing.len() }
     });
     findings.write_table(&loaded, &found);
@@ -194,32 +195,22 @@ pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
     let is_interrupted = stop.load(Ordering::Relaxed);
     let stopped = if is_interrupted { Some(Stop::Signal) } else { (!is_finished).then_some(Stop::Time) };
     let (name, files) = (&args.scenario.scenario, &findings.files());
-    let report = Report {
-        name,
-        loaded: &loaded,
-        found: &found,
-        files,
-        extent,
-        stopped,
-        undecided: &undecided,
-        all: args.all,
-    };
-    print(args, seed, &report, &failing, beside)?;
-    let is_clear = !is_interrupted && failing.is_empty() && undecided.is_empty();
-    Ok(if is_clear && (found.runs > 0 || args.runs() == 0) { exit_code(&found) } else { ExitCode::FAILURE })
+    let report =
+        Report { name, loaded: &loaded, found: &found, files, extent, stopped, kept: &review, all: args.all };
+    print(args, seed, &report, beside)?;
+    Ok(ExitCode::from(u8::from(report.verdict() != "pass")))
 }
 
 fn print(
     args: &HuntArgs,
     seed: u64,
     report: &Report<'_>,
-    failing: &[Failing],
     beside: Option<RegressionFile>,
 ) -> Result<(), CliError> {
     let Report { loaded, found, .. } = report;
     let is_interrupted = matches!(report.stopped, Some(Stop::Signal));
     if args.json {
-        terminal::print_json(&report.document(failing))?;
+        terminal::print_json(&report.document())?;
     } else {
         let is_by_clock =
             args.exhaustive.is_none() && found.runs > 0 && (args.time.is_some() || is_interrupted);
@@ -299,8 +290,8 @@ fn rerun_regressions(
             if changed.is_empty() { String::new() } else { format!(", with other settings ({changed})") };
         say!("squall: {path}: kept runs that pass{under}: {passing}");
     }
-    let warnings = others.iter().filter_map(|(name, state)| recheck_warning(name, state));
-    warnings.for_each(|warning| say!("squall: {warning}"));
+    let moved = others.iter().filter(|(_, state)| !matches!(state, Recheck::Stale(_)));
+    moved.filter_map(|(name, state)| recheck_note(name, state)).for_each(|note| say!("squall: {note}"));
     for run in failing {
         let how = run.result().map_or("fails".into(), |check| format!("{}: {}", check.name, check.detail));
         say!("squall: {}: {how}", run.name);
@@ -370,22 +361,18 @@ pub fn print_merged(
         files: &findings.files(),
         extent: SearchScope::Sample,
         stopped: None,
-        undecided: &[],
+        kept: &Review::default(),
         all: detail == Detail::All,
     };
     if detail == Detail::Json {
-        terminal::print_json(&report.document(&[]))
+        terminal::print_json(&report.document())
     } else {
         terminal::print(&report.summary(None, "add --out DIR"))
     }
 }
 
-/// Returns exit code 1 if a run failed, if no run has a verdict, or if none satisfied a required property. Otherwise 0.
-pub fn exit_code(found: &Hunt) -> ExitCode {
-    let has_gap = found.has_judged_nothing()
-        || found.caveats.has_policy_error()
-        || found.properties.unsatisfied().next().is_some();
-    ExitCode::from(u8::from(!found.bugs.is_empty() || has_gap))
+pub fn exit_code(loaded: &ValidScenario, found: &Hunt) -> ExitCode {
+    ExitCode::from(u8::from(found.verdict(&loaded.scenario) != "pass"))
 }
 
 /// Saves new, unexpected failures as regression runs. Returns the saved name of each failure, or `None` if it was

@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use bugs::hunt::{Bug, Cause, Changed, Hunt, Unjudged, is_hunted};
-use bugs::regressions::Failing;
+use bugs::regressions::{Failing, Recheck, Review};
 use bugs::safety::judges;
 use indexmap::IndexSet;
 use scenarios::format::build_id::program;
@@ -13,6 +13,7 @@ use scenarios::format::validated::ValidScenario;
 use serde_json::{Value, json};
 use sim_core::types::number::{counted, number};
 
+use crate::findings::recheck_note;
 use crate::terminal::phrases;
 use crate::terminal::screen::Screen;
 
@@ -33,8 +34,8 @@ pub struct Report<'a> {
     pub extent: SearchScope,
     /// The cause of an early end.
     pub stopped: Option<Stop>,
-    /// Names of the kept runs that have no result because of that end.
-    pub undecided: &'a [String],
+    /// The results of the saved runs.
+    pub kept: &'a Review,
     /// Whether the text lists every change and caveat.
     pub all: bool,
 }
@@ -68,6 +69,36 @@ pub struct RegressionFile {
 
 // Writing to a string does not fail.
 impl Report<'_> {
+    /// Returns the verdict of the new runs and the saved ones together.
+    pub fn verdict(&self) -> &'static str {
+        let of_new_runs = self.found.verdict(&self.loaded.scenario);
+        let is_cut =
+            matches!(self.stopped, Some(Stop::Signal)) || self.found.runs == 0 && self.stopped.is_some();
+        if of_new_runs == "fail" || !self.kept.failing.is_empty() {
+            "fail"
+        } else if is_cut || !self.kept.undecided.is_empty() || self.kept.stale().next().is_some() {
+            "unknown"
+        } else if self.found.runs == 0 && self.kept.passing > 0 {
+            "pass"
+        } else {
+            of_new_runs
+        }
+    }
+
+    /// Returns the reasons why a hunt without a failure is no pass, apart from an early end and a lack of any verdict.
+    fn doubts(&self) -> Vec<String> {
+        let stale = self.kept.others.iter().filter(|(_, state)| matches!(state, Recheck::Stale(_)));
+        let mut doubts: Vec<String> = stale.filter_map(|(name, state)| recheck_note(name, state)).collect();
+        let has_kept = !(self.kept.others.is_empty() && self.kept.failing.is_empty());
+        if self.found.runs == 0 && self.stopped.is_none() && !has_kept {
+            doubts.push(
+                "there is no saved run either, so this hunt has tested nothing; remove --runs 0".into(),
+            );
+        }
+        doubts.extend(self.found.doubts(&self.loaded.scenario));
+        doubts
+    }
+
     /// `keep` says how to write the failures that have no file.
     pub fn summary(&self, regressions: Option<RegressionFile>, keep: &str) -> String {
         let Report { name, found, files, .. } = self;
@@ -96,7 +127,7 @@ impl Report<'_> {
             let fail = if failing == 1 { "one still fails" } else { "ones still fail" };
             let _ = writeln!(text, "{path}: {new} kept, {failing} earlier {fail}");
         }
-        for name in self.undecided {
+        for name in &self.kept.undecided {
             let _ = writeln!(
                 text,
                 "{name}: undecided, because the hunt stopped before it had checked this kept run"
@@ -112,16 +143,13 @@ impl Report<'_> {
         if found.has_judged_nothing() {
             let advice = found.advice.as_ref().map_or(String::new(), |advice| format!(": {advice}"));
             let _ = writeln!(text, "no run has a verdict, so this hunt has tested nothing{advice}");
-        } else {
-            for check in found.undecided_checks() {
-                let _ = writeln!(text, "{check} has no verdict in any run, so this hunt has not tested it");
-            }
         }
+        text.extend(self.doubts().iter().map(|doubt| format!("no verdict: {doubt}\n")));
         screen.answer.push(text + &found.properties.summary());
         screen.caveats = if self.all {
             found.caveats.sentences()
         } else {
-            found.caveats.clone().without_chaos().sentences()
+            found.caveats.clone().without_chaos().without_doubts(&self.loaded.scenario).sentences()
         };
         if found.runs > 0 {
             if self.all || found.bugs.is_empty() {
@@ -291,8 +319,9 @@ impl Report<'_> {
         }
     }
 
-    pub fn document(&self, failing: &[Failing]) -> Value {
-        let Report { name, loaded, found, files, extent, stopped, undecided, .. } = self;
+    pub fn document(&self) -> Value {
+        let Report { name, loaded, found, files, extent, stopped, .. } = self;
+        let Review { failing, undecided, .. } = self.kept;
         let bug = |(index, bug): (usize, &Bug)| {
             json!({
                 "check": bug.check,
@@ -313,6 +342,8 @@ impl Report<'_> {
             "schema": 1,
             "scenario": name,
             "seed": found.seed,
+            "verdict": self.verdict(),
+            "doubts": self.doubts(),
             "runs": found.runs,
             "failures": found.bugs.iter().enumerate().map(bug).collect::<Value>(),
             "kept": failing.iter().map(kept).collect::<Value>(),

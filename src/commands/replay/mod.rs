@@ -8,6 +8,7 @@ use std::io::Write;
 use std::path::Path;
 use std::process::ExitCode;
 
+use bugs::regressions::NEARBY;
 use bugs::verify::{VerifyResult, repeat};
 use clap::{Args, ValueHint};
 use scenarios::campaigns::Campaign;
@@ -23,6 +24,7 @@ use sim_core::{SimDuration, Time};
 
 use crate::cli::arguments::LimitArgs;
 use crate::cli::error::{CliError, cli_error, file_error};
+use crate::cli::saved_failure;
 use crate::cli::signals::on_ctrl_c;
 use crate::out_dir;
 use crate::out_dir::RECORD;
@@ -118,49 +120,54 @@ pub fn replay(args: &ReplayArgs) -> Result<ExitCode, CliError> {
         from: args.from.as_deref().map_or(Ok(Time::ZERO), parse_time)?,
         until: args.until.as_deref().map_or(Ok(Time::NEVER), parse_time)?,
     };
-    let outcome = write_trace(&capsule.loaded, seed, &options, &mut out).map_err(stdout_error)?;
+    let mut outcome = write_trace(&capsule.loaded, seed, &options, &mut out).map_err(stdout_error)?;
     out.flush().map_err(stdout_error)?;
     if args.until.is_some() {
         return Ok(ExitCode::SUCCESS);
     }
     outcome.unapplied(&capsule.loaded).iter().for_each(|reason| say!("squall: {reason}"));
-    print_checks(&capsule, &outcome);
-    let code = exit_code(&capsule, &outcome, dir.filter(|_| is_run))?;
+    let code = judge(&capsule, &mut outcome, dir.filter(|_| is_run))?;
     match dir.filter(|_| has_campaign && !is_one && !args.json) {
         Some(dir) => Ok(ExitCode::from(code.max(verify_folder(args, dir)?))),
         None => Ok(ExitCode::from(code)),
     }
 }
 
-/// Compares a run with the stored one, if that has its seed.
-fn exit_code(capsule: &Capsule, outcome: &Outcome, dir: Option<&Path>) -> Result<u8, CliError> {
-    if outcome.record.seed == capsule.seed {
-        if changed_run::applies(capsule, outcome) {
-            return changed_run::judge(capsule, outcome, dir);
-        }
-        if !matches_stored(capsule, outcome, dir)? {
-            return Ok(3);
-        }
+/// Prints the result of a run, and compares it with the stored one if that has its seed. Returns the exit code.
+fn judge(capsule: &Capsule, outcome: &mut Outcome, dir: Option<&Path>) -> Result<u8, CliError> {
+    let is_stored = outcome.record.seed == capsule.seed;
+    if is_stored && changed_run::applies(capsule, outcome) {
+        let code = changed_run::judge(capsule, outcome, dir)?;
+        print_checks(capsule, outcome);
+        return Ok(code);
     }
-    if capsule.loaded.has_changed_programs && outcome.as_expected && outcome.verdict() == "fail" {
-        say!("squall: the changed program still fails; the exit code is 0, because the capsule expects that");
+    saved_failure::settle(&capsule.loaded, outcome)?;
+    print_checks(capsule, outcome);
+    if is_stored && !matches_stored(capsule, outcome, dir)? {
+        return Ok(3);
     }
     Ok(u8::from(!outcome.as_expected))
 }
 
-/// Prints the failed checks and the caveats. Also prints a notice if the check that the capsule recorded as failing passes in this run.
+/// Prints the checks that decide the exit code, and the caveats.
 fn print_checks(capsule: &Capsule, outcome: &Outcome) {
-    let ended = |check: &&CheckResult| check.verdict.is_fail() || check.name == CHECK;
-    for check in outcome.checks.iter().filter(ended) {
-        say!("squall: {}: {}", check.name, check.detail);
+    let is_open = outcome.verdict() == "unknown" && !outcome.as_expected;
+    let has_limit = outcome.checks.iter().any(|check| check.name == CHECK);
+    for CheckResult { name, verdict, detail } in &outcome.checks {
+        if verdict.is_fail() || name == CHECK || name == NEARBY {
+            say!("squall: {name}: {detail}");
+        } else if verdict.is_unknown() && is_open && !has_limit {
+            say!("squall: {name} has no verdict: {detail}");
+        } else if Some(name) == capsule.check.as_ref() {
+            say!("squall: {name} does not fail in this run: {detail}");
+        }
     }
-    outcome.caveats.iter().for_each(|caveat| say!("squall: caveat: {caveat}"));
-    // The user may have edited the capsule to see whether it still fails.
-    let stored =
-        capsule.check.as_ref().and_then(|name| outcome.checks.iter().find(|check| check.name == *name));
-    if let Some(check) = stored.filter(|check| !check.verdict.is_fail()) {
-        say!("squall: {} does not fail in this run: {}", check.name, check.detail);
-    }
+    let caveats = if is_open && !has_limit {
+        outcome.caveat_sentences()
+    } else {
+        outcome.caveats.iter().map(ToString::to_string).collect()
+    };
+    caveats.iter().for_each(|caveat| say!("squall: caveat: {caveat}"));
 }
 
 /// Compares a run with its stored fingerprint and results, and prints any differences. Returns true if everything

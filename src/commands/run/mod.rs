@@ -22,6 +22,7 @@ use sim_core::SimDuration;
 
 use crate::cli::arguments::ScenarioArgs;
 use crate::cli::error::CliError;
+use crate::cli::saved_failure;
 use crate::cli::signals::{self, Waiting, on_ctrl_c_with};
 use crate::cli::{determinism_guard, notes};
 use crate::out_dir::folder::{self, Contents};
@@ -70,13 +71,6 @@ pub struct RunArgs {
     pub max_time: Option<SimDuration>,
 }
 
-/// Warns about parts of the scenario that had no effect. For a scenario with a fixed seed, such as a capsule, this
-/// includes faults that were never injected.
-fn warn_unapplied(loaded: &ValidScenario, outcome: &Outcome) {
-    let idle = if loaded.seed.is_some() { outcome.idle_faults(loaded) } else { Vec::new() };
-    outcome.unapplied(loaded).iter().chain(&idle).for_each(|reason| say!("squall: {reason}"));
-}
-
 /// Runs a scenario once.
 pub fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     let (loaded, attempt) = attempt::load(args)?;
@@ -95,7 +89,7 @@ pub fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     let out = folder.as_ref().map(Folder::path);
     #[expect(clippy::disallowed_methods, reason = "wall-clock figures go to standard error only")]
     let started = Instant::now();
-    let (outcome, part, observations) = simulate(args, &loaded, seed, trace.as_ref())?;
+    let (mut outcome, part, observations) = simulate(args, &loaded, seed, trace.as_ref())?;
     let wall = started.elapsed().as_secs_f64();
     let simulated = outcome.record.ended.as_secs_f64();
     let pace = simulated / wall.max(1e-9);
@@ -108,7 +102,8 @@ pub fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     if let Some(part) = &part {
         say!("squall: {}", partial_run_note(part, out));
     }
-    warn_unapplied(&loaded, &outcome);
+    outcome.unapplied(&loaded).iter().for_each(|reason| say!("squall: {reason}"));
+    saved_failure::settle(&loaded, &mut outcome)?;
     let grade = attempt.map(|attempt| attempt.grade(&loaded, &outcome));
     let is_success = grade.as_ref().and_then(Grade::is_success).unwrap_or(outcome.as_expected);
     let code = if is_success { ExitCode::SUCCESS } else { ExitCode::from(1) };

@@ -5,13 +5,15 @@ use std::sync::Mutex;
 use std::sync::atomic::Ordering;
 
 use checks::verdict::Verdict;
+use scenarios::campaigns::{RunKey, Summarize as _};
+use scenarios::explore::{Exploration, LoggedRun};
 use scenarios::format::validated::ValidScenario;
-use scenarios::runner::caveats::Caveat;
 use scenarios::runner::parallel::{par_find_first, with_jobs};
 use scenarios::runner::replay::command;
 use scenarios::runner::verdicts::CheckResult;
 use scenarios::runner::{Outcome, attempt, determinism};
 use serde::Serialize;
+use serde_json::json;
 use sim_core::Time;
 use sim_core::types::number::counted;
 
@@ -40,24 +42,24 @@ pub fn run(
 ) -> Result<Judged, CliError> {
     say!("squall: {} with seeds {from} to {}", loaded.name, until - 1);
     let stop = on_ctrl_c()?;
-    let caveats = Mutex::new(Vec::new());
+    let finished = Mutex::new(Vec::new());
     let fails = |seed: &u64| {
         if stop.load(Ordering::Relaxed) {
             return false;
         }
         let outcome = attempt(loaded, *seed);
-        if let Ok(mut all) = caveats.lock() {
-            all.push((*seed, outcome.caveats));
+        let is_unexpected = outcome.is_unexpected();
+        if let Ok(mut runs) = finished.lock() {
+            runs.push((RunKey { seed: *seed, candidate: 0 }, LoggedRun::of(outcome)));
         }
-        !outcome.as_expected
+        is_unexpected
     };
     let Some(seed) = with_jobs(wishes.jobs, || par_find_first((from..until).collect(), fails)) else {
-        let mut report = Report::new(String::new(), serde_json::json!({}), ExitCode::SUCCESS, true);
-        report.caveats = of_all_seeds(caveats.into_inner().unwrap_or_default());
-        report.text = format!("passed with {} from {from}\n", counted(until - from, "seed"));
-        report.caveats.iter().for_each(|caveat| report.text += &format!("caveat: {caveat}\n"));
+        let mut runs = finished.into_inner().unwrap_or_default();
+        runs.sort_by_key(|(key, _)| *key);
+        let found = Exploration::of(loaded, runs, stop.load(Ordering::Relaxed));
         let example = wishes.out.map(|_| Logs::record(loaded, from, &[]));
-        return Ok(Ok((report, example)));
+        return Ok(Ok((without_failure(loaded, &found, from), example)));
     };
     let (outcome, logs) = Logs::record(loaded, seed, &[]);
     let mut report = Report::new(String::new(), outcome.to_json(), ExitCode::FAILURE, false);
@@ -71,13 +73,24 @@ pub fn run(
     Ok(Ok((report, Some((outcome, logs)))))
 }
 
-/// Returns the caveats that every seed has. What one seed has left untested, another has tested.
-fn of_all_seeds(mut runs: Vec<(u64, Vec<Caveat>)>) -> Vec<String> {
-    runs.sort_by_key(|(seed, _)| *seed);
-    let Some((_, first)) = runs.first() else { return Vec::new() };
-    let is_in_all =
-        |caveat: &&Caveat| runs.iter().all(|(_, own)| own.iter().any(|other| other.is_like(caveat)));
-    first.iter().filter(is_in_all).map(ToString::to_string).collect()
+/// Reports a test in which no seed has failed. What one seed has left untested, another may have tested.
+fn without_failure(loaded: &ValidScenario, found: &Exploration, from: u64) -> Report {
+    let seeds = counted(found.runs.len() as u64, "seed");
+    if !found.as_expected || found.stopped {
+        let reasons = found.unexpected.iter().cloned().chain(found.undecided(&loaded.scenario));
+        let reasons: String = reasons.map(|reason| format!("  {reason}\n")).collect();
+        return Report::new(
+            format!("no verdict after {seeds}\n{reasons}"),
+            found.to_json(),
+            ExitCode::FAILURE,
+            false,
+        );
+    }
+    let mut report =
+        Report::new(format!("passed with {seeds} from {from}\n"), json!({}), ExitCode::SUCCESS, true);
+    report.caveats = found.caveats.clone().without_chaos().without_doubts(&loaded.scenario).sentences();
+    report.caveats.iter().for_each(|caveat| report.text += &format!("caveat: {caveat}\n"));
+    report
 }
 
 impl Failure {

@@ -253,7 +253,7 @@ fn run_seed(loaded: &ValidScenario, seed: u64, wishes: &Wishes<'_>) -> Judged {
             determinism::confirm(&Capsule { loaded: loaded.clone(), seed, fingerprint, check, build: None })?;
         }
         // A limit can take seconds to reach, and the run has no verdict to doubt.
-        None if !outcome.as_expected => {}
+        None if outcome.is_unexpected() => {}
         None => determinism::sample(loaded, seed)?,
     }
     let text = diagnosis(loaded, &outcome).unwrap_or_else(|| {
@@ -287,10 +287,8 @@ fn run_seeds(
     } else {
         explore::text::verdicts(loaded, &result, false).to_string()
     };
-    let undecided = result
-        .runs
-        .iter()
-        .find(|run| !result.as_expected && run.result.as_ref().is_ok_and(|run| !run.as_expected));
+    let open = result.runs.iter().filter(|run| run.result.as_ref().is_ok_and(|run| !run.as_expected));
+    let undecided = open.filter(|_| !result.as_expected).min_by_key(|run| !run.is_unexpected());
     let seed = found
         .first()
         .map(|first| first.capsule.seed)

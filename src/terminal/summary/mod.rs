@@ -45,7 +45,7 @@ pub fn summary(loaded: &ValidScenario, outcome: &Outcome, options: &SummaryOptio
             metrics(loaded, outcome, options.all_metrics),
             marks(loaded, outcome),
         ],
-        caveats: outcome.caveats.iter().map(ToString::to_string).collect(),
+        caveats: outcome.caveat_sentences(),
         next: Vec::new(),
     };
     // Skip the hints from the file's header comment if the scenario was modified, because they may not apply.
@@ -82,6 +82,8 @@ fn verdict(loaded: &ValidScenario, outcome: &Outcome) -> String {
         // The verdict can be `unknown` in a run that went as expected, for example if a mark was not reached or the
         // model has no invariants.
         "unknown" if outcome.as_expected => "no check failed".to_string(),
+        "unknown" if !outcome.untested.is_empty() => "too little evidence".to_string(),
+        "unknown" => "a check is undecided".to_string(),
         _ => outcome.rare_pass_note(loaded).unwrap_or_else(|| loaded.expectation(outcome.as_expected)),
     };
     // Writing to a string does not fail.

@@ -38,7 +38,7 @@ fn analyze(
         let meant = move |seed: &&u64| runs.get(RunKey { seed: **seed, candidate }).is_some_and(is_meant);
         seeds.iter().filter(meant).copied().collect::<Vec<_>>()
     };
-    let bad: Vec<Vec<u64>> = (0..count).map(|c| those(c, |world| !world.as_expected)).collect();
+    let bad: Vec<Vec<u64>> = (0..count).map(|c| those(c, RunSummary::is_unexpected)).collect();
     let failed: Vec<u64> = (0..count).map(|c| those(c, RunSummary::has_failed).len() as u64).collect();
     let unexpected: Vec<u64> = bad.iter().map(|item| item.len() as u64).collect();
     let compared = |wanted: Metric| metric(plan, runs, &seeds, &wanted).map(|found| (wanted.name, found));

@@ -75,7 +75,7 @@ fn failure_counts(known: &RunTable, seeds: &Range<u64>, candidate: usize) -> (u6
         let meant = |seed: &u64| known.get(RunKey { seed: *seed, candidate }).is_some_and(is_meant);
         seeds.clone().filter(meant).count() as u64
     };
-    (count(|world| !world.as_expected), count(RunSummary::has_failed))
+    (count(RunSummary::is_unexpected), count(RunSummary::has_failed))
 }
 
 fn undone(plan: &Plan, known: &RunTable, which: &[usize], seeds: &Range<u64>) -> Vec<Undone> {

@@ -75,18 +75,25 @@ fn remark(record: &Record) -> String {
     }
 }
 
-/// Returns a name and a sentence for each reason to doubt a run. They apply whichever checks the scenario has.
-pub(crate) fn doubts(record: &Record) -> Vec<(&'static str, String)> {
-    let skipped = "a fault killed a command, so no `finally_` command has checked the final state";
+/// Returns a name and a sentence for each part of the test that a run has not judged, whichever checks the scenario has.
+pub(crate) fn untested(record: &Record) -> Vec<(&'static str, String)> {
+    let skipped =
+        "a fault killed a command, so no `finally_` command has checked the final state; try other seeds";
+    let all = [
+        (FINALLY_SKIPPED, record.marks.get(FINALLY_SKIPPED).map(|_| skipped.into())),
+        ("malformed output of an SDK", after(record, MALFORMED).next().map(String::from)),
+    ];
+    all.into_iter().filter_map(|(name, finding)| Some((name, finding?))).collect()
+}
+
+pub(crate) fn lapses(record: &Record) -> Vec<(&'static str, String)> {
     let silent = Vec::from_iter(after(record, SILENT)).join(", ");
-    let untested = format!(
+    let unused = format!(
         "{silent} sent no packet after the load began, so it may have failed or be unused; `replay` shows its log"
     );
     let all = [
-        ("silent groups", (!silent.is_empty()).then_some(untested)),
+        ("silent groups", (!silent.is_empty()).then_some(unused)),
         ("unfinished commands", unfinished(record)),
-        (FINALLY_SKIPPED, record.marks.get(FINALLY_SKIPPED).map(|_| skipped.into())),
-        ("malformed output of an SDK", after(record, MALFORMED).next().map(String::from)),
     ];
     all.into_iter().filter_map(|(name, finding)| Some((name, finding?))).collect()
 }

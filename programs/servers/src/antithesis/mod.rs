@@ -6,7 +6,7 @@ pub(crate) mod output;
 pub(crate) mod template;
 
 pub use checks::{Assertions, Commands};
-pub(crate) use checks::{doubts, stall};
+pub(crate) use checks::{lapses, stall, untested};
 
 /// The marks that count an evaluated assertion, and a command that a fault or an `eventually_` command has killed.
 pub(crate) const EVALUATED: &str = "assertion evaluated";

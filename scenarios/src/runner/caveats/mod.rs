@@ -1,4 +1,6 @@
-//! Caveats: the reasons to doubt a run's verdict or its numbers. Every command shows them beside its result.
+//! Caveats: the facts that limit a run's verdict or its numbers. Every command shows them beside its result.
+//!
+//! A *doubt* is a caveat that could reverse a pass, so `verdicts::doubts` makes that verdict unknown. The others state scope.
 
 mod fault_names;
 mod text;
@@ -14,15 +16,15 @@ use sim_core::faults::{Fault, PlannedFault};
 use sim_core::nodes::Tcp;
 use sim_core::records::Record;
 use sim_core::records::escape::Escape;
-use sim_core::{Entry, Load, Peer, Target, Time};
+use sim_core::{Entry, Load, Peer, SimDuration, Target, Time};
 
 use crate::format::check_name;
-use crate::format::schema::Scenario;
+use crate::format::schema::{CheckSpec, Scenario};
 use crate::format::warnings::{Warning, links};
 use crate::runner::verdicts::load_interval;
 pub use fault_names::FaultNames;
 
-/// A reason for doubt. Faults are indexes into the scenario's `faults`.
+/// A fact that limits a result. Faults are indexes into the scenario's `faults`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum Caveat {
@@ -57,7 +59,7 @@ pub enum Caveat {
         names: FaultNames,
         reason: String,
     },
-    /// These faults are restarts with a duration, in a model that boots at once.
+    /// These faults are restarts with a duration, in a model that boots at once. Only stored runs have it.
     DurationIgnored {
         faults: Vec<usize>,
     },
@@ -97,6 +99,11 @@ pub enum Caveat {
         name: String,
         finding: String,
     },
+    /// A program's own check has had nothing to judge.
+    Untested {
+        name: String,
+        finding: String,
+    },
     /// Async code has done something that the simulation does not cover.
     Escape(Escape),
     Setting(Warning),
@@ -127,7 +134,7 @@ pub enum Caveat {
     },
     /// `Recovers` holds in a scenario without faults.
     NothingToRecoverFrom,
-    /// The scenario has checks, but none could decide.
+    /// The scenario has checks, but none could decide. Only stored runs have it.
     NoVerdict,
 }
 
@@ -162,6 +169,12 @@ pub(crate) fn of_run(scenario: &Scenario, record: &Record, unfinished: Vec<Unfin
     let unchecked = if scenario.model.runtime().is_some() { Caveat::OnlyAssertions } else { Caveat::NoCheck };
     caveats.extend(scenario.all_checks().next().is_none().then_some(unchecked));
     caveats
+}
+
+/// Returns the sentence of each caveat, except those among the `reasons` of the checks.
+pub fn beside(caveats: &[Caveat], reasons: &[&str]) -> Vec<String> {
+    let is_new = |sentence: &String| !reasons.iter().any(|reason| reason.starts_with(sentence.as_str()));
+    caveats.iter().map(ToString::to_string).filter(is_new).collect()
 }
 
 pub(crate) fn of_escapes(record: &Record) -> Vec<Caveat> {
@@ -245,17 +258,13 @@ fn of_faults(scenario: &Scenario, record: &Record) -> impl Iterator<Item = Cavea
     let injections = |line: usize| by_line[line].iter();
     let (idle, injected): (Vec<usize>, Vec<usize>) =
         (0..scenario.faults.len()).partition(|line| injections(*line).next().is_none());
-    let among = |is_meant: &dyn Fn(usize) -> bool| -> Vec<usize> {
-        injected.iter().copied().filter(|line| is_meant(*line)).collect()
-    };
-    let faults = among(&|line| injections(line).all(|fault| fault.no_effect.is_some()));
+    let is_inert = |line: &usize| injections(*line).all(|fault| fault.no_effect.is_some());
+    let faults: Vec<usize> = injected.into_iter().filter(is_inert).collect();
     let reason = faults.first().and_then(|line| injections(*line).next()?.no_effect.clone());
-    let ignored = among(&|line| scenario.ignores_duration(&scenario.faults[line]));
     [
         (!idle.is_empty())
             .then(|| Caveat::FaultNeverInjected { faults: idle, names: FaultNames::of(scenario) }),
         reason.map(|reason| Caveat::FaultWithoutEffect { faults, names: FaultNames::of(scenario), reason }),
-        (!ignored.is_empty()).then_some(Caveat::DurationIgnored { faults: ignored }),
     ]
     .into_iter()
     .flatten()
@@ -267,8 +276,33 @@ impl Caveat {
         matches!(self, Caveat::UnfinishedWork { overload: true, .. })
     }
 
+    /// Returns whether the run has tested too little for a pass. The verdict of a run or a campaign already reflects that.
+    pub fn is_doubt(&self) -> bool {
+        matches!(
+            self,
+            Caveat::NoReadAfterWrite
+                | Caveat::NoReadAfterFault { .. }
+                | Caveat::FewOperations { .. }
+                | Caveat::NoSuccess { .. }
+                | Caveat::NothingToRecoverFrom
+                | Caveat::NotReady { .. }
+                | Caveat::Untested { .. }
+        )
+    }
+
+    /// Returns whether this is a doubt about the check of that name.
+    pub fn concerns(&self, name: &str) -> bool {
+        match self {
+            Caveat::NoReadAfterWrite => name == CheckSpec::Linearizable.name(),
+            Caveat::NothingToRecoverFrom => name == CheckSpec::Recovers(SimDuration::ZERO).name(),
+            Caveat::NoReadAfterFault { checks, .. } => checks.iter().any(|check| check == name),
+            Caveat::FewOperations { check, .. } | Caveat::NoSuccess { check } => check == name,
+            _ => false,
+        }
+    }
+
     /// Returns whether random faults and settings cause this caveat in some runs of any system.
-    pub(crate) fn comes_with_chaos(&self) -> bool {
+    pub fn comes_with_chaos(&self) -> bool {
         matches!(
             self,
             Caveat::UnfinishedWork { .. }
@@ -330,7 +364,8 @@ impl Caveat {
             (Caveat::FewOperations { check, .. }, Caveat::FewOperations { check: other, .. }) => {
                 check == other
             }
-            (Caveat::Lapse { name, .. }, Caveat::Lapse { name: other, .. }) => name == other,
+            (Caveat::Lapse { name, .. }, Caveat::Lapse { name: other, .. })
+            | (Caveat::Untested { name, .. }, Caveat::Untested { name: other, .. }) => name == other,
             (
                 Caveat::Setting(Warning::Doubtful { setting, .. }),
                 Caveat::Setting(Warning::Doubtful { setting: other, .. }),

@@ -6,13 +6,12 @@ use sim_core::SimDuration;
 use sim_core::types::number::{counted, milliseconds, whole};
 
 use super::Caveat;
-use crate::format::warnings::BOOTS_AT_ONCE;
 use crate::runner::caveats::FaultNames;
 
 /// Maximum number of faults or services that a sentence names.
 const NAMES_MAX: usize = 12;
 
-const NO_READ_AFTER_WRITE: &str = "no operation could see an update of its key, so `linearizable` has tested little; mix \
+const NO_READ_AFTER_WRITE: &str = "no operation could see an update of its key, so `linearizable` has tested nothing; mix \
                                    reads and writes on fewer keys";
 
 const NOTHING_TO_RECOVER_FROM: &str = "`recovers` has tested nothing; add a fault to `faults`";
@@ -55,11 +54,7 @@ impl fmt::Display for Caveat {
                 write!(f, "{} had no effect{first} because {reason}", named(faults, names))
             }
             Caveat::DurationIgnored { faults } => {
-                write!(
-                    f,
-                    "the duration of {} has no effect, because {BOOTS_AT_ONCE}",
-                    named(faults, &FaultNames::default())
-                )
+                write!(f, "the duration of {} had no effect", named(faults, &FaultNames::default()))
             }
             Caveat::SurvivesZone { nodes } => f.write_str(&survivors(nodes)),
             Caveat::FailsWithZone { nodes } => f.write_str(&casualties(nodes)),
@@ -68,7 +63,7 @@ impl fmt::Display for Caveat {
             Caveat::PastRecordedLoad { services } => f.write_str(&past_load(services)),
             Caveat::Assumed { numbers } => write!(
                 f,
-                "the result assumes the scenario's value for each unknown number ({}); `compare` and `capacity` try \
+                "the metrics assume the scenario's value for each unknown number ({}); `compare` and `capacity` try \
                  their ranges",
                 list(numbers.iter().cloned())
             ),
@@ -78,7 +73,9 @@ impl fmt::Display for Caveat {
             ),
             Caveat::PolicyError { reason } => write!(f, "the run {reason}"),
             Caveat::Limit { reason } => write!(f, "a limit cut the run short: it {reason}"),
-            Caveat::Lapse { name, finding } => write!(f, "{name}: {finding}"),
+            Caveat::Lapse { name, finding } | Caveat::Untested { name, finding } => {
+                write!(f, "{name}: {finding}")
+            }
             Caveat::Escape(escape) => escape.fmt(f),
             Caveat::Setting(warning) => warning.fmt(f),
             Caveat::NoVerdict => f.write_str("no check could decide, so the run has tested nothing"),
@@ -127,7 +124,7 @@ fn past_load(services: &[String]) -> String {
     let services = list(services.iter().cloned());
     format!(
         "{services} ran past the recorded load with a capacity that is unknown or guessed, so the real system may be \
-         slower"
+         slower; measure it, or state its `ranges`"
     )
 }
 

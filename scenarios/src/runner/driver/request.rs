@@ -160,6 +160,12 @@ impl<'a> RunRequest<'a> {
         Outcome::of(loaded, self.record(), &RunOptions::default())
     }
 
+    /// Like [`outcome`](Self::outcome), for a study that tries the ranges of unknown numbers itself.
+    pub(crate) fn outcome_at_stated_values(self) -> Outcome {
+        let loaded = self.plan.loaded;
+        Outcome::at_stated_values(loaded, self.record(), &RunOptions::default())
+    }
+
     /// Like [`outcome`](Self::outcome), but also returns the completed part of a run that was interrupted through its
     /// pulse. The main outcome omits that part, which would differ between machines.
     #[must_use]

@@ -1,14 +1,22 @@
-//! Qualifies the passes that rest on less evidence than they seem to.
+//! Withdraws the passes that a doubt could reverse.
 
+use checks::consistency::vacuity;
 use checks::metric::{self, Metrics};
 use checks::verdict::Verdict;
 use sim_core::records::Record;
 use sim_core::types::number::whole;
 
 use super::{CheckResult, evidence};
+use crate::campaigns::caveat_tally::CaveatTally;
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::runner::caveats::Caveat;
 
+/// Name of the undecided check of a run that has not tested its faults.
+pub const FAULTS: &str = "faults";
+/// Name of the undecided check of a run that has left a program's own checks or its recovery untested.
+pub const EVIDENCE: &str = "program evidence";
+
+/// Qualifies the passes that leave out some of the work, and adds a caveat for each that has too little evidence.
 pub(crate) fn weigh(
     scenario: &Scenario,
     (record, metrics): (&Record, &Metrics),
@@ -25,8 +33,10 @@ pub(crate) fn weigh(
     {
         match check {
             _ if are_blocked && samples_the_load(check) => {
-                result.detail += ", but closed-loop clients were blocked and sent nothing";
-                result.verdict = Verdict::Unknown(result.detail.clone());
+                result.withdraw(format!(
+                    "{}, but closed-loop clients were blocked and sent nothing",
+                    result.detail
+                ));
             }
             CheckSpec::Metric(name, ..) if lost > 0.0 && metric::is_delivery_time(name) => {
                 result.detail += &format!("; it leaves out lost work: {}", whole(lost as u64));
@@ -34,7 +44,71 @@ pub(crate) fn weigh(
             _ => {}
         }
     }
-    caveats.extend(evidence::doubts(scenario, record, results));
+    caveats.extend(evidence::doubts(scenario, (record, metrics), results));
+}
+
+/// Makes the verdict unknown wherever `caveats` say that the run has tested too little. Returns the names of those checks.
+pub(crate) fn withdraw(
+    scenario: &Scenario,
+    results: &mut Vec<CheckResult>,
+    caveats: &[Caveat],
+) -> Vec<String> {
+    let mut withdrawn = Vec::new();
+    for result in results.iter_mut().filter(|result| result.verdict == Verdict::Pass) {
+        if let Some(doubt) = caveats.iter().find(|caveat| caveat.concerns(&result.name)) {
+            result.withdraw(doubt.to_string());
+            withdrawn.push(result.name.clone());
+        }
+    }
+    // A failure stands whatever else the run has missed. Without checks, the run claims nothing.
+    if caveats.is_empty()
+        || caveats.contains(&Caveat::NoCheck)
+        || results.iter().any(|result| result.verdict.is_fail())
+    {
+        return withdrawn;
+    }
+    let mut tally = CaveatTally::default();
+    tally.add(0, None, caveats);
+    let of_faults = tally.untested_faults(scenario).first().map(about_faults);
+    let of_programs =
+        caveats.iter().find(|caveat| matches!(caveat, Caveat::NotReady { .. } | Caveat::Untested { .. }));
+    for (name, doubt) in [(FAULTS, of_faults), (EVIDENCE, of_programs.map(ToString::to_string))] {
+        if let Some(doubt) = doubt {
+            results.push(CheckResult::unknown(name, doubt));
+            withdrawn.push(name.into());
+        }
+    }
+    withdrawn
+}
+
+/// Returns the sentence of a caveat about untested faults, with the change that would settle it.
+#[must_use]
+pub fn about_faults(caveat: &Caveat) -> String {
+    let advice = match caveat {
+        Caveat::FaultNeverInjected { .. } => "change the trigger or the target, or lengthen `run.duration`",
+        _ => "choose a fault, a target or a time that affects this system",
+    };
+    format!("{caveat}; {advice}")
+}
+
+/// Returns the names of the checks that have found nothing to judge. Other undecided checks may hide a failure.
+pub(crate) fn vacuous(
+    scenario: &Scenario,
+    record: &Record,
+    results: &[CheckResult],
+    caveats: &[Caveat],
+) -> Vec<String> {
+    let is_behind = caveats.iter().any(|caveat| matches!(caveat, Caveat::UnfinishedWork { .. }));
+    let is_vacuous = |check: &CheckSpec| match check {
+        // With something to judge, these searches have given up.
+        CheckSpec::Linearizable | CheckSpec::Sequential | CheckSpec::Causal | CheckSpec::CausalMemory => {
+            vacuity::observations(&record.history).next().is_none()
+                || vacuity::linearizability_vacuity(&record.history).is_some()
+        }
+        _ => !(is_behind && check.is_aggregate()),
+    };
+    let undecided = scenario.all_checks().zip(results).filter(|(_, result)| result.verdict.is_unknown());
+    undecided.filter(|(check, _)| is_vacuous(check)).map(|(_, result)| result.name.clone()).collect()
 }
 
 /// Returns whether a check takes the operations for a fair sample of the run, up to its end.

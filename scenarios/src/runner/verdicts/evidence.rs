@@ -1,10 +1,11 @@
-//! Counts the evidence on which the checks have passed, and makes a caveat of too little.
+//! Counts the evidence on which the checks have passed, and names each that has too little.
 
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
 use checks::consistency::vacuity;
+use checks::metric::Metrics;
 use checks::metric::availability::in_flight::InFlight;
 use checks::verdict::Verdict;
 use sim_core::faults::Fault;
@@ -16,14 +17,14 @@ use crate::format::schema::{CheckSpec, Scenario};
 use crate::runner::caveats::Caveat;
 use crate::runner::caveats::FaultNames;
 
-/// Number of operations from which a pass needs no caveat, if the check tolerates no exception.
+/// Number of operations that a pass needs, if the check tolerates no exception.
 const OPERATIONS_MIN: u64 = 10;
 /// The same for a share, at most. A share of 90% needs 10 operations before it can tell one failure from none.
 const SAMPLE_MIN: u64 = 100;
 /// `Live` asks only whether the service works. One that fails half of the time gives 5 successes in 3% of the runs.
 const LIVE_MIN: u64 = 5;
 
-/// The evidence that a check needs for a pass without a caveat.
+/// The evidence that a check needs for a pass.
 enum Evidence {
     /// Operations that could see an update, also after each fault.
     Observations,
@@ -84,7 +85,11 @@ fn needs(scenario: &Scenario, check: &CheckSpec) -> Evidence {
 }
 
 /// Returns the caveats of the checks that have passed.
-pub(crate) fn doubts(scenario: &Scenario, record: &Record, results: &[CheckResult]) -> Vec<Caveat> {
+pub(crate) fn doubts(
+    scenario: &Scenario,
+    (record, metrics): (&Record, &Metrics),
+    results: &[CheckResult],
+) -> Vec<Caveat> {
     // A violation ends a run early, which explains the lack.
     if record.violation.is_some() {
         return Vec::new();
@@ -92,6 +97,7 @@ pub(crate) fn doubts(scenario: &Scenario, record: &Record, results: &[CheckResul
     // A script has exactly the operations that its author wants.
     let is_sampled = scenario.clients.iter().any(|group| !matches!(group.load, Load::Script(_)));
     let has_trail = scenario.is_audited() && scenario.model.get().contract().is_some();
+    let has_final_state = metrics.contains_key("lost_writes");
     let in_flight = LazyCell::new(|| InFlight::of(record));
     let (mut caveats, mut observers) = (Vec::new(), Vec::new());
     let passed = scenario.all_checks().zip(results).filter(|(_, result)| result.verdict == Verdict::Pass);
@@ -99,6 +105,7 @@ pub(crate) fn doubts(scenario: &Scenario, record: &Record, results: &[CheckResul
         let name = result.name.clone();
         match needs(scenario, check) {
             Evidence::ObservationsOrState if has_trail => {}
+            Evidence::ObservationsOrState if matches!(check, CheckSpec::Durable(_)) && has_final_state => {}
             Evidence::Observations | Evidence::ObservationsOrState => observers.push(name),
             Evidence::Sample { period, needed } if is_sampled => {
                 let entries = &record.history.entries;
@@ -133,19 +140,18 @@ fn sample_size(share: f64) -> u64 {
     for_one_failure.clamp(OPERATIONS_MIN, SAMPLE_MIN)
 }
 
-/// Returns the caveat of the named checks, which judge what operations saw.
-fn of_observers(
-    scenario: &Scenario,
-    record: &Record,
-    checks: Vec<String>,
-    is_sampled: bool,
-) -> Option<Caveat> {
-    let check = checks.first()?.clone();
+/// Returns the caveats of the named checks, which judge what operations saw.
+fn of_observers(scenario: &Scenario, record: &Record, checks: Vec<String>, is_sampled: bool) -> Vec<Caveat> {
+    if checks.is_empty() {
+        return Vec::new();
+    }
     let observations = vacuity::observations(&record.history);
     let operations = observations.clone().take(OPERATIONS_MIN as usize).count() as u64;
     if operations == 0 {
         // The other checks are then unknown, or have the final state of the replicas.
-        return checks.contains(&CheckSpec::Linearizable.name()).then_some(Caveat::NoReadAfterWrite);
+        return Vec::from_iter(
+            checks.contains(&CheckSpec::Linearizable.name()).then_some(Caveat::NoReadAfterWrite),
+        );
     }
     let last = LazyCell::new(|| observations.last().map(|entry| entry.invoked));
     let is_tested = |fault: &Injection| {
@@ -162,13 +168,15 @@ fn of_observers(
     };
     let faults: Vec<usize> = (0..scenario.faults.len()).filter(is_untested).collect();
     if !faults.is_empty() {
-        return Some(Caveat::NoReadAfterFault { faults, names: FaultNames::of(scenario), checks });
+        return vec![Caveat::NoReadAfterFault { faults, names: FaultNames::of(scenario), checks }];
     }
-    (is_sampled && operations < OPERATIONS_MIN).then_some(Caveat::FewOperations {
-        check,
-        operations,
-        needed: OPERATIONS_MIN,
-    })
+    if !is_sampled || operations >= OPERATIONS_MIN {
+        return Vec::new();
+    }
+    checks
+        .into_iter()
+        .map(|check| Caveat::FewOperations { check, operations, needed: OPERATIONS_MIN })
+        .collect()
 }
 
 /// Returns whether a fault destroys data on most nodes, alone or with those in force. A later write would hide the loss.

@@ -1,11 +1,13 @@
-//! Evaluates a scenario's checks on a run's record and compares the verdicts with the scenario's expectations.
+//! Evaluates a scenario's checks on a run's record. `doubts` withdraws the passes without grounds, and `rule` judges the run.
 
 pub(crate) mod deadlock;
-pub(crate) mod doubts;
+pub mod doubts;
 mod evidence;
 mod initial;
 mod order;
 pub mod program;
+pub(crate) mod ranges;
+pub mod rule;
 
 use std::ops::Range;
 
@@ -30,7 +32,7 @@ use sim_core::records::Record;
 use sim_core::{Entry, SimDuration, Time, Value};
 
 use crate::format::object_model::object_model;
-use crate::format::schema::{CheckClass, CheckSpec, Expect, Scenario};
+use crate::format::schema::{CheckClass, CheckSpec, Scenario};
 use crate::format::unsupported_calls;
 use crate::syntax::nearest;
 
@@ -46,6 +48,18 @@ pub struct CheckResult {
     pub verdict: Verdict,
     /// One-line explanation of the verdict.
     pub detail: String,
+}
+
+impl CheckResult {
+    #[must_use]
+    pub fn unknown(name: &str, reason: String) -> CheckResult {
+        CheckResult { name: name.into(), verdict: Verdict::Unknown(reason.clone()), detail: reason }
+    }
+
+    /// Makes the verdict unknown.
+    pub(crate) fn withdraw(&mut self, reason: String) {
+        *self = CheckResult::unknown(&self.name, reason);
+    }
 }
 
 /// Returns the times at which the run's faults heal, its quiet period begins and its clients stop.
@@ -99,23 +113,21 @@ pub fn run_checks(
         };
         CheckResult { name: check.name(), verdict, detail }
     };
-    let unsupported = unsupported_calls::unsupported_in_run(scenario, &record.history).map(|reason| {
-        let (verdict, detail) = unknown(reason);
-        CheckResult { name: unsupported_calls::CHECK.into(), verdict, detail }
-    });
-    let mut results = scenario.all_checks().map(result).chain(unsupported).collect();
+    let unsupported = unsupported_calls::unsupported_in_run(scenario, &record.history)
+        .map(|reason| CheckResult::unknown(unsupported_calls::CHECK, reason));
+    let mut results: Vec<CheckResult> = scenario.all_checks().map(result).collect();
+    // A violation ends the run, so it counts even if the scenario does not list the check.
+    if record.violation.is_some() && scenario.all_checks().all(|check| *check != CheckSpec::Invariants) {
+        results.push(result(&CheckSpec::Invariants));
+    }
+    results.extend(unsupported);
     deadlock::report(scenario, record, &mut results);
     results
 }
 
 /// Returns an `Unknown` result for every check, for a run that ended too early to evaluate.
 pub(crate) fn undecided(scenario: &Scenario, reason: &str) -> Vec<CheckResult> {
-    let result = |check: &CheckSpec| CheckResult {
-        name: check.name(),
-        verdict: Verdict::Unknown(reason.to_string()),
-        detail: reason.to_string(),
-    };
-    scenario.all_checks().map(result).collect()
+    scenario.all_checks().map(|check| CheckResult::unknown(&check.name(), reason.into())).collect()
 }
 
 fn run_check(
@@ -325,59 +337,4 @@ fn linearizable(clients: &[ClientConfig], record: &Record) -> DetailedVerdict {
         Verdict::Unknown(reason) => reason.clone(),
     };
     (verdict, detail)
-}
-
-/// Returns the worst verdict of the checks: `fail`, then `unknown`, then `pass`.
-pub(crate) fn worst_verdict(checks: &[CheckResult]) -> &'static str {
-    let words = || checks.iter().map(|check| check.verdict.word());
-    ["fail", "unknown"].into_iter().find(|word| words().any(|other| other == *word)).unwrap_or("pass")
-}
-
-/// Returns whether a run's verdicts match the scenario's expectation.
-///
-/// A check that is expected to fail on only some seeds matches with either a pass or a failure. If its minimum failure
-/// share is 0% and it passes, failed `Reaches` checks are accepted too, since the run need not reach the bug.
-pub(crate) fn as_expected<'s>(
-    specs: impl Iterator<Item = &'s CheckSpec>,
-    expect: &Expect,
-    checks: &[CheckResult],
-) -> bool {
-    if checks
-        .last()
-        .is_some_and(|check| check.name == unsupported_calls::CHECK && check.verdict.word() == "unknown")
-    {
-        return false;
-    }
-    if checks.iter().any(|check| check.name == deadlock::CHECK && check.verdict.is_fail()) {
-        return false;
-    }
-    let has_failed = |name: &str| checks.iter().any(|check| check.name == name && check.verdict.is_fail());
-    // A process that stays down may be the very failure that the scenario shows with another check.
-    if has_failed(models::interface::external::CHECK)
-        && !matches!(expect, Expect::Violates { check, .. } if has_failed(check))
-    {
-        return false;
-    }
-    let is_cured = matches!(expect, Expect::Violates { check, share } if share.0.get() == 0.0
-        && checks.iter().any(|own| own.name == *check && own.verdict == Verdict::Pass));
-    checks.iter().zip(specs).all(|(result, spec)| match (expect, &result.verdict) {
-        (Expect::Violates { check, share }, verdict) if *check == result.name => match verdict {
-            Verdict::Pass => share.0.get() < 1.0,
-            Verdict::Fail(_) => share.1.get() > 0.0,
-            Verdict::Unknown(_) => false,
-        },
-        (_, Verdict::Pass) => true,
-        (_, Verdict::Unknown(_)) => {
-            // An inconclusive `Sometimes` check is acceptable, as is `Invariants` for a model that has none.
-            matches!(spec, CheckSpec::Sometimes(_) | CheckSpec::Invariants)
-                || stopped_by_expectation(expect, checks)
-        }
-        (_, Verdict::Fail(_)) => is_cured && matches!(spec, CheckSpec::Reaches(_)),
-    })
-}
-
-/// Returns whether an expected invariant violation ended the run, which leaves the other checks inconclusive.
-fn stopped_by_expectation(expect: &Expect, checks: &[CheckResult]) -> bool {
-    let expected = |name: &str| matches!(expect, Expect::Violates { check, .. } if check == name);
-    checks.iter().any(|check| check.name == "invariants" && check.verdict.is_fail() && expected(&check.name))
 }

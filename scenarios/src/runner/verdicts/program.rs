@@ -71,14 +71,14 @@ fn result_of(scenario: &Scenario, violation: &Violation) -> Option<CheckResult> 
 }
 
 /// Returns the caveats that a model of processes finds in a run.
-pub(crate) fn doubts(scenario: &Scenario, record: &Record) -> impl Iterator<Item = Caveat> {
-    let mut doubts = Vec::new();
-    if let Some(model) = scenario.model.external() {
-        doubts = model.doubts(record);
-        let failed = Vec::from_iter(ignorable(record.marks.keys())).join("; ");
-        doubts.extend((!failed.is_empty()).then_some((IGNORED, failed)));
-    }
-    doubts.into_iter().map(|(name, finding)| Caveat::Lapse { name: name.into(), finding })
+pub(crate) fn caveats(scenario: &Scenario, record: &Record) -> Vec<Caveat> {
+    let Some(model) = scenario.model.external() else { return Vec::new() };
+    let mut lapses = model.lapses(record);
+    let failed = Vec::from_iter(ignorable(record.marks.keys())).join("; ");
+    lapses.extend((!failed.is_empty()).then_some((IGNORED, failed)));
+    let lapses = lapses.into_iter().map(|(name, finding)| Caveat::Lapse { name: name.into(), finding });
+    let untested = model.untested(record).into_iter();
+    untested.map(|(name, finding)| Caveat::Untested { name: name.into(), finding }).chain(lapses).collect()
 }
 
 /// Fails the check [`CHECK`] if a process is still not ready long enough after the last fault. If the run ended sooner,

@@ -1,0 +1,56 @@
+//! Decides whether a capsule's run that no longer fails shows a fix.
+
+use checks::verdict::Verdict;
+use scenarios::format::capsule::Capsule;
+use scenarios::format::validated::ValidScenario;
+use scenarios::runner::{CheckResult, Outcome};
+use sim_core::types::number::counted;
+
+use super::nearby::{Recheck, confirm_pass};
+use super::saved_run::rerun;
+
+/// Name of the check that has the result of the runs near a saved one.
+pub const NEARBY: &str = "nearby runs";
+
+/// Judges `outcome` by the runs near it, if it is the run of a saved failure and nothing fails in it. Almost any change
+/// ends a rare failure, so the run alone shows no fix. Returns a nearby run that still fails.
+pub fn settle(loaded: &ValidScenario, outcome: &mut Outcome) -> Option<Capsule> {
+    let seed = loaded.seed.filter(|seed| *seed == outcome.record.seed)?;
+    let check = Some(loaded.saved_failure.clone()?);
+    if outcome.is_unexpected() || outcome.verdict() == "fail" {
+        return None;
+    }
+    let capsule = Capsule { loaded: loaded.clone(), seed, fingerprint: None, check, build: None };
+    let plain = rerun(&capsule);
+    let (reason, failing) = match confirm_pass(&capsule, &plain) {
+        Recheck::Moved(runs) => {
+            confirm(outcome, plain.checks, runs);
+            return None;
+        }
+        Recheck::FailsNearby(found, _) => {
+            let failure = &found.loaded.scenario.description;
+            (
+                format!("the run passes by a change of timing, and a nearby one still fails: {failure}"),
+                Some(*found),
+            )
+        }
+        Recheck::Stale(reasons) => (format!("{}; hunt for the bug again", reasons.join("; ")), None),
+        Recheck::Fails(_) | Recheck::Passes => return None,
+    };
+    outcome.checks.push(CheckResult::unknown(NEARBY, reason));
+    (outcome.as_expected, outcome.untested) = (false, Vec::new());
+    failing
+}
+
+/// Gives a run the verdicts of `checks`, with the nearby runs as the evidence that it lacks.
+fn confirm(outcome: &mut Outcome, mut checks: Vec<CheckResult>, runs: u64) {
+    for check in checks.iter_mut().filter(|check| outcome.untested.contains(&check.name)) {
+        if check.verdict.is_unknown() {
+            (check.verdict, check.detail) = (Verdict::Pass, "no violation".into());
+        }
+    }
+    let detail = format!("the failure is also gone in {} with other seeds and times", counted(runs, "run"));
+    checks.push(CheckResult { name: NEARBY.into(), verdict: Verdict::Pass, detail });
+    outcome.caveats.retain(|caveat| !caveat.comes_with_chaos());
+    (outcome.checks, outcome.as_expected, outcome.untested) = (checks, true, Vec::new());
+}
