@@ -165,7 +165,7 @@ fn doubts(loaded: &ValidScenario, explored: &Exploration) -> Vec<(&'static str, 
 }
 
 pub(crate) fn caveats(loaded: &ValidScenario, explored: &Exploration) -> Vec<String> {
-    let mut caveats = explored.caveats.clone().without_doubts(&loaded.scenario).sentences();
+    let mut caveats = explored.caveat_sentences(&loaded.scenario);
     caveats.extend(explored.undecided(&loaded.scenario));
     if let Some(seed) = loaded.seed.filter(|seed| explored.runs.iter().all(|run| run.seed != *seed)) {
         caveats.push(format!("the saved run has seed {seed}, which is not among these"));

@@ -63,7 +63,7 @@ class Result(ABC):
 
     @property
     def caveats(self) -> list[dict[str, Any]]:
-        """The reasons to doubt the result, each with its `kind` and its sentence, `detail`."""
+        """The facts that limit the result, each with its `kind` and its sentence, `detail`."""
         return cast("list[dict[str, Any]]", self.json.get("caveats", []))
 
     def __bool__(self) -> bool:

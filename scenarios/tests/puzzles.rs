@@ -370,7 +370,8 @@ fn an_error_in_captions_or_a_puzzle_has_a_position_and_a_remedy() {
 fn a_puzzle_survives_the_inlining_of_arrivals() {
     let folder = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("puzzle-arrivals");
     std::fs::create_dir_all(&folder).expect("a folder");
-    std::fs::write(folder.join("reads.csv"), "2\n").expect("a file");
+    std::fs::write(folder.join("reads.csv"), String::from_iter((0..10).map(|n| format!("2.0{n}\n"))))
+        .expect("a file");
     let text = text().replace(r#"Script([(at: "2s", operation: Read)])"#, "ReplayCsv(\"reads.csv\")");
     let file = ValidScenario::parse(&folder.join("mine.ron").display().to_string(), &text, &[]);
     let file = file.unwrap_or_else(|why| panic!("{why}"));

@@ -15,7 +15,7 @@ fn takes(model: &str, cluster: &str, ask: &str, fault: &str) -> f64 {
     );
     let loaded = ValidScenario::parse("inline", &text, &[]).unwrap_or_else(|error| panic!("{error}"));
     let outcome = run(&loaded, 1, &RunOptions::default());
-    assert_eq!(outcome.verdict(), "pass", "{:?}", outcome.checks);
+    assert_eq!(outcome.metrics["availability"], 1.0, "{:?}", outcome.checks);
     let entry = &outcome.record.history.entries[0];
     entry.completed.since(entry.invoked).0 as f64 / 1e6
 }

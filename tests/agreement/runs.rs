@@ -22,7 +22,8 @@ use crate::tidy::root;
 const SMALL: &str = "solo/restart";
 const IDLE_FAULT: &str = r#"faults+=(when: On(event: Mark("hedged")), fault: Pause)"#;
 const LIGHT: &str = r#"clients[0].load=Closed(think: Fixed("300ms"))"#;
-const DOUBTFUL: [&str; 3] = [LIGHT, IDLE_FAULT, "checks+=Invariants"];
+const RARE_FAULT: &str = r#"faults+=(when: At("1s"), fault: Pause, probability: "0.01%")"#;
+const DOUBTFUL: [&str; 3] = [LIGHT, RARE_FAULT, "checks+=Invariants"];
 /// A dev build compares only runs with fewer events.
 const SHORT_EVENTS: u64 = 1000;
 
@@ -139,11 +140,11 @@ fn every_kind_of_result_agrees() {
         (&[impossible], "fail", false, None),
         (&[impossible, expects_failure], "fail", true, None),
         (&[r#"checks=[Metric("availability", 0, 1)]"#, expects_failure], "pass", false, None),
-        (&[r#"checks=[Sometimes("hedged")]"#], "unknown", false, Some("no_verdict")),
+        (&[r#"checks=[Sometimes("hedged")]"#], "unknown", false, None),
         (&["run.limits.events=20"], "unknown", false, Some("limit")),
-        (&[IDLE_FAULT], "pass", true, Some("fault_never_injected")),
-        (&[r#"faults+=(when: At("1s"), fault: Pause, min_running: 9)"#], "pass", true, Some("setting")),
-        (&["checks=[]", "clients[0].retry.timeout=1d", slow], "pass", true, Some("no_check")),
+        (&[IDLE_FAULT], "unknown", false, Some("fault_never_injected")),
+        (&[RARE_FAULT], "pass", true, Some("fault_never_injected")),
+        (&["checks=[]", "clients[0].retry.timeout=1d", slow], "unknown", true, Some("no_check")),
     ];
     for (set, verdict, passes, caveat) in cases {
         let (run, has_passed) = assert_agree(SMALL, &[&[LIGHT], set].concat());

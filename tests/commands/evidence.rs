@@ -88,7 +88,7 @@ fn a_leader_tells_what_consensus_lost() {
 fn a_model_without_invariants_has_not_kept_them() {
     let loaded = load("service/m-m-1", &["checks=[Invariants]".into(), "run.duration=1s".into()]);
     let found = outcome(&loaded.expect("a scenario"));
-    assert_eq!((words(&found)[0].1, found.as_expected), ("unknown", true), "{:?}", found.checks);
+    assert_eq!((words(&found)[0].1, found.as_expected), ("unknown", false), "{:?}", found.checks);
 }
 
 /// A scenario with two-hour jobs behind a topic, all submitted within a minute.

@@ -1,7 +1,6 @@
 //! A regression test must fail while its bug is there, even after a change of timing, and must say when it is stale.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::process::Command;
 
 use bugs::regressions::Recheck;
 use bugs::regressions::{failure_of, recheck};
@@ -117,6 +116,7 @@ fn a_capsule_that_tests_nothing_is_stale() {
     ] {
         let Recheck::Stale(reasons) = recheck(&capsule(&fixed.replace(from, to))) else { panic!("{to}") };
         assert!(reasons.concat().contains(reason), "{reasons:?}");
+        assert!(fails(|| check_capsule::<Raft>(&fixed.replace(from, to))).contains(reason), "{to}");
     }
 }
 
@@ -124,25 +124,13 @@ fn a_capsule_that_tests_nothing_is_stale() {
 fn a_capsule_that_a_limit_stops_does_not_pass() {
     let cut = LOST_WRITE.replace(r#"duration: "1s""#, r#"duration: "1s", limits: (events: 3)"#);
     let message = fails(|| check_capsule::<Raft>(&cut));
-    assert!(message.contains("no verdict") && message.contains("limit of 3 events"), "{message}");
+    assert!(message.contains("tests nothing any more") && message.contains("limit of 3 events"), "{message}");
 }
 
-#[test]
-#[ignore = "the next test runs it"]
-fn a_fixed_bug() {
-    check_capsule::<Raft>(&FORGOTTEN_VOTE.replace(BUG, ""));
-}
-
-/// The test harness hides what a passing test prints with `eprintln!`.
 #[test]
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
-fn a_passing_test_shows_that_its_fingerprint_has_moved() {
-    let mut harness = Command::new(std::env::current_exe().expect("this program"));
-    let output = harness.args(["--ignored", "a_fixed_bug"]).output().expect("it starts");
-    assert_eq!(code(&output), 0, "{output:?}");
-    let warning =
-        "a_fixed_bug may be stale: its fingerprint has moved, and it passes, as do 2,000 runs nearby";
-    assert!(err(&output).contains(warning), "{output:?}");
+fn the_test_of_a_fixed_bug_passes() {
+    check_capsule::<Raft>(&FORGOTTEN_VOTE.replace(BUG, ""));
 }
 
 #[test]
@@ -177,8 +165,7 @@ fn a_kept_run_fails_after_a_change_of_timing_until_the_fix() {
     std::fs::write(&beside, format!("{FORGOTTEN_VOTE}{}", without_fingerprint(FORGOTTEN_VOTE)))
         .expect("a file");
     let hunted = hunt();
-    let warns = |number| err(&hunted).contains(&format!("mine.capsules:{number} may be stale"));
-    assert!(code(&hunted) == 0 && warns(1) && !warns(2), "{hunted:?}");
+    assert!(code(&hunted) == 0 && err(&hunted).contains("kept runs that pass"), "{hunted:?}");
 
     // Without time for the search, a pass proves nothing.
     let hurried = squall(&["hunt", &name, "--max-time", "0s", "--json"]);

@@ -10,7 +10,7 @@ use crate::common::{code, err, folder, out, squall};
 const SCENARIO: &str = "\
 model: {Raft: {}}
 cluster: {nodes: 1}
-clients: [{count: 1, load: {Open: {rate: 20/s}}, workload: {operations: [[Read, 1], [Write, 1]], keys: 1}, start: 500ms}]
+clients: [{count: 1, load: {Open: {rate: 100/s}}, workload: {operations: [[Read, 1], [Write, 1]], keys: 1}, start: 500ms}]
 run: {duration: 1s}
 checks: [Linearizable]
 ";

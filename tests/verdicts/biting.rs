@@ -27,10 +27,14 @@ fn a_store_without_a_vocabulary_has_the_roles_of_its_terminology() {
 }
 
 #[test]
-fn linearizability_without_a_read_after_a_write_has_a_caveat() {
+fn linearizability_without_a_read_after_a_write_is_unknown() {
     let run = "run solo/restart --set checks=[Linearizable] --set clients[0].workload";
     for workload in ["operations=[(Read,1)]", "keys=1000000000"] {
-        assert_says(&format!("{run}.{workload}"), 0, "caveat: no operation could see an update of its key");
+        assert_says(
+            &format!("{run}.{workload}"),
+            1,
+            "linearizable UNKNOWN no operation could see an update of its key",
+        );
     }
     assert_eq!(document(&format!("{run}.keys=2"))["caveats"], serde_json::json!([]));
 }
@@ -59,7 +63,7 @@ fn a_check_that_decides_hides_none_that_does_not() {
     let hunt = "hunt no-invariants.yaml --runs 1 --by seeds --set run.recovery=2s --set checks+=";
     assert_says(&format!("{hunt}Recovers(1s)"), 1, "this hunt has tested nothing");
     assert_says(&format!("{hunt}Linearizable"), 0, "invariants has no verdict in any run");
-    assert_says("run no-invariants.yaml", 0, "caveat: no check could decide");
+    assert_says("run no-invariants.yaml", 1, "invariants UNKNOWN nothing to check");
 }
 
 #[test]

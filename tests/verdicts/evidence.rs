@@ -1,17 +1,17 @@
-//! A pass on little evidence has a caveat, and background errors fail no run.
+//! A check with little evidence is unknown, and background errors fail no run.
 
 use serde_json::json;
 
 use super::{assert_says, document};
 
 #[test]
-fn a_fault_after_which_nothing_is_read_is_a_caveat() {
+fn a_fault_after_which_nothing_is_read_is_unknown() {
     let run = document("run wiped-cluster.yaml");
     let caveat = &run["caveats"][0];
     assert_eq!((&caveat["kind"], &caveat["faults"]), (&json!("no_read_after_fault"), &json!([0])));
     assert_says(
         "explore wiped-cluster.yaml --seeds 2",
-        0,
+        1,
         "no operation read the earlier data after faults[0]",
     );
     assert_eq!(document("run wiped-cluster.yaml --set faults=[]")["caveats"], json!([]));
@@ -20,15 +20,16 @@ fn a_fault_after_which_nothing_is_read_is_a_caveat() {
 
 /// The clients overwrite their only key before they read it, on some seeds.
 #[test]
-fn a_wiped_cluster_never_passes_in_silence() {
+fn a_wiped_cluster_never_passes() {
     let runs = (1..=8).map(|seed| {
         document(&format!(
             "run wiped-cluster.yaml --seed {seed} --set faults[0].duration=100ms --set clients[0].workload.keys=1"
         ))
     });
-    let (passed, failed): (Vec<_>, Vec<_>) = runs.partition(|run| run["verdict"] == "pass");
-    assert!(!passed.is_empty() && !failed.is_empty());
-    for run in passed {
+    let (failed, open): (Vec<_>, Vec<_>) = runs.partition(|run| run["verdict"] == "fail");
+    assert!(!open.is_empty() && !failed.is_empty());
+    for run in open {
+        assert_eq!(run["verdict"], "unknown");
         assert_eq!(run["caveats"][0]["kind"], "no_read_after_fault", "seed {}", run["seed"]);
     }
 }
@@ -42,7 +43,7 @@ fn wipes_of_single_nodes_add_up() {
     ));
     assert_eq!(
         (&run["verdict"], &run["caveats"][0]["kind"]),
-        (&json!("pass"), &json!("no_read_after_fault"))
+        (&json!("unknown"), &json!("no_read_after_fault"))
     );
 }
 
@@ -65,22 +66,26 @@ fn former_members_stall_no_leader() {
 
 #[test]
 fn another_model_skips_only_the_files_checks_of_progress() {
-    let chain = "run laws/raft.ron --set model=Chain(length:2) --set faults=[] --set checks";
+    let chain = "run laws/raft.ron --set model=Chain(length:2) --set faults=[(when:At(1s),target:Nodes([\"n1\"]),fault:Pause,duration:50ms)] --set checks";
     assert_says(&format!("{chain}+=NoStaleReads"), 0, "does not declare that progress: commits, catches up");
     assert_says(&format!("{chain}+=Learns(1s)"), 2, "declares no progress");
     assert!(!super::said(&super::squall(&format!("{chain}=[Linearizable]"))).contains("skipped"));
 }
 
 #[test]
-fn a_share_of_few_operations_is_a_caveat() {
+fn a_share_of_few_operations_is_unknown() {
     let run = "run healthy-service.yaml --set load.api=5/s --set checks=";
-    assert_says(&format!("{run}[Available(99%)]"), 0, "to get at least 100");
+    assert_says(&format!("{run}[Available(99%)]"), 1, "to get at least 100");
     assert_eq!(document(&format!("{run}[Available(90%)]"))["caveats"], json!([]));
 }
 
 #[test]
-fn recovery_without_a_fault_is_a_caveat() {
-    assert_says("run healthy-service.yaml --set faults=[]", 0, "caveat: `recovers` has tested nothing");
+fn recovery_without_a_fault_is_unknown() {
+    assert_says(
+        "run healthy-service.yaml --set faults=[]",
+        1,
+        "recovers UNKNOWN `recovers` has tested nothing",
+    );
 }
 
 #[test]

@@ -6,10 +6,12 @@ mod check_laws;
 mod deferred;
 mod each_model;
 mod evidence;
+mod grounds;
 mod laws;
 mod limits;
 mod policies;
 mod results;
+mod saved_failures;
 mod unended;
 mod unfinished;
 

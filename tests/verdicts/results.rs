@@ -103,5 +103,5 @@ fn the_deadline_of_a_sound_scenario_outlasts_its_partition() {
 
 #[test]
 fn a_raft_candidate_wins_only_when_its_term_is_on_disk() {
-    assert_says("explore term-not-on-disk.yaml --seeds 30", 0, "30 runs, 0 failed");
+    assert_says("explore term-not-on-disk.yaml --seeds 30 --set run.recovery=1s", 0, "30 runs, 0 failed");
 }

@@ -6,6 +6,7 @@ use scenarios::format::capsule::Capsule;
 use scenarios::format::limits;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::caveats::Caveat;
+use scenarios::runner::verdicts::deadlock;
 use scenarios::runner::{Outcome, attempt, panics};
 
 use super::Failure;
@@ -50,7 +51,7 @@ pub(super) fn judge(capsule: &Capsule, loaded: &ValidScenario, outcome: Outcome)
     }
     // A run has these checks only if they do not pass.
     let is_listed =
-        |name: &&String| ![panics::CHECK, external::CHECK, "invariants", "deadlock"].contains(&name.as_str());
+        |name: &&String| ![panics::CHECK, external::CHECK, deadlock::CHECK].contains(&name.as_str());
     if let Some(name) = capsule.check.as_ref().filter(is_listed).filter(|name| named(name).is_none()) {
         return Ok(Pass::without_verdict(format!("its scenario has no check \"{name}\"")));
     }

@@ -2,17 +2,14 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use sim_core::faults::{Fault, PlannedFault, Trigger};
-use sim_core::{Distribution, Ratio};
 
 use crate::format::schema::Scenario;
 use crate::format::warnings::Warning;
 use crate::runner::caveats::Caveat;
+use crate::runner::verdicts::faults;
 
 /// Maximum number of candidates that a sentence names.
 const LABELS_MAX: usize = 3;
-/// Number of runs of which one must inject even a fault that is left to chance.
-const RUNS_FOR_CHANCE: u64 = 20;
 
 /// The distinct caveats of a campaign, in order of first occurrence.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -64,46 +61,9 @@ impl CaveatTally {
 
     /// Returns the caveats of the faults that no run has tested, which make a pass unknown. All runs must have the
     /// faults of `scenario`.
-    ///
-    /// A fault that is left to chance may miss a few runs, or find nothing to affect, if another fault has had an effect.
     #[must_use]
     pub fn untested_faults(&self, scenario: &Scenario) -> Vec<Caveat> {
-        let mut idle = vec![0; scenario.faults.len()];
-        let mut inert = idle.clone();
-        let mut of_faults = Vec::new();
-        for entry in &self.entries {
-            let (counts, faults) = match &entry.caveat {
-                Caveat::FaultNeverInjected { faults, .. } => (&mut idle, faults),
-                Caveat::FaultWithoutEffect { faults, .. } => (&mut inert, faults),
-                _ => continue,
-            };
-            let Some(&index) = faults.first().filter(|index| **index < counts.len()) else { continue };
-            counts[index] += entry.runs;
-            of_faults.push((index, &entry.caveat));
-        }
-        let is_tested = |index: usize| {
-            // A system that ignores its clock has passed the test of a wrong clock.
-            let has_clock_fault = matches!(
-                scenario.faults[index].fault,
-                Fault::ClockForward(_) | Fault::ClockBack(_) | Fault::ClockDrift { .. }
-            );
-            idle[index] + if has_clock_fault { 0 } else { inert[index] } < self.runs
-        };
-        let has_tested = (0..idle.len()).any(is_tested);
-        let is_excused = |index: usize| {
-            has_tested
-                && is_left_to_chance(&scenario.faults[index])
-                && (self.runs < RUNS_FOR_CHANCE || inert[index] > 0)
-        };
-        let mut doubts: Vec<Caveat> = Vec::new();
-        for (_, caveat) in
-            of_faults.into_iter().filter(|(index, _)| !is_tested(*index) && !is_excused(*index))
-        {
-            if !doubts.iter_mut().any(|known| known.absorb(caveat)) {
-                doubts.push(caveat.clone());
-            }
-        }
-        doubts
+        faults::untested(scenario, self.entries.iter().map(|entry| (&entry.caveat, entry.runs)), self.runs)
     }
 
     /// Drops the doubts, for a result whose verdict states them.
@@ -240,14 +200,4 @@ impl CaveatTally {
         };
         self.joined().iter().map(|(joined, _)| entry(joined)).collect()
     }
-}
-
-/// Returns whether the seed decides if a run has the fault at all.
-fn is_left_to_chance(fault: &PlannedFault) -> bool {
-    fault.probability != Ratio::ONE
-        || match &fault.when {
-            Trigger::Randomly { .. } | Trigger::Chance { .. } => true,
-            Trigger::Every { gap, .. } => !matches!(gap, Distribution::Fixed(_)),
-            _ => false,
-        }
 }

@@ -187,6 +187,15 @@ impl Exploration {
         checks.into_iter().map(sentence).collect()
     }
 
+    /// Returns the sentence of each caveat, except the doubts that `unexpected` or `undecided` state.
+    #[must_use]
+    pub fn caveat_sentences(&self, scenario: &Scenario) -> Vec<String> {
+        if self.failed() > 0 || self.caveats.contains(&Caveat::NoCheck) {
+            return self.caveats.sentences();
+        }
+        self.caveats.clone().without_doubts(scenario).sentences()
+    }
+
     /// Returns the number of distinct behaviors seen, and the estimated probability that the next seed shows a new one.
     /// A behavior is a mark together with its count in a run, bucketed by power of two.
     #[must_use]

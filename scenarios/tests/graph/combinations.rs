@@ -22,7 +22,7 @@ fn a_chain_grants_leases_although_its_tail_reads_and_its_head_writes() {
     assert_eq!(marks(&outcome(graph, load, 1), "lock acquired"), 20);
     // A damaged call has no redirects left.
     let damage = r#"faults: [(when: At("1s"), target: All, fault: Corrupt("30%"), duration: "2s")]"#;
-    assert_eq!(outcome(graph, &format!("{load}, {damage}"), 1).verdict(), "pass");
+    assert!(outcome(graph, &format!("{load}, {damage}"), 1).as_expected);
 }
 
 #[test]

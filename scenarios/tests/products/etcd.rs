@@ -113,9 +113,10 @@ fn histories_are_linearizable_under_faults_unless_reads_are_serializable() {
         "clients[0].workload=(operations: [(Read, 1), (Write, 1)], keys: 2)",
         "checks=[Invariants, Linearizable]",
     ];
-    let passes = |model, seed| outcome(model, &leader("Pause"), &set, seed).verdict() == "pass";
-    assert!((1..=6).all(|seed| passes("Etcd()", seed) && passes("Etcd(pre_vote: true)", seed)));
-    assert!((1..=6).any(|seed| !passes("Etcd(serializable: true)", seed)));
+    let verdicts =
+        |model| [1, 2, 3, 4, 5, 6].map(|seed| outcome(model, &leader("Pause"), &set, seed).verdict());
+    assert_eq!([verdicts("Etcd()"), verdicts("Etcd(pre_vote: true)")], [["pass"; 6]; 2]);
+    assert!(verdicts("Etcd(serializable: true)").contains(&"fail"));
 }
 
 #[test]

@@ -50,7 +50,6 @@ fn failures_to_list(result: &Exploration, all: bool) -> Vec<&SeedRun> {
 
 /// Returns the numbers of runs that failed or are undecided, with the first of them.
 pub fn verdicts(loaded: &ValidScenario, result: &Exploration, all: bool) -> Screen {
-    let Exploration { caveats, properties, .. } = result;
     let is_open = |run: &&SeedRun| {
         let failed = run.result.as_ref().map(|summary| summary.failed.as_slice()).unwrap_or_default();
         !failed.is_empty() && !failed.iter().any(|check| check.is_fail())
@@ -79,11 +78,8 @@ pub fn verdicts(loaded: &ValidScenario, result: &Exploration, all: bool) -> Scre
         + &hidden(result)
         + &at_limits(result)
         + &result.undecided(&loaded.scenario).iter().map(|line| format!("  {line}\n")).collect::<String>()
-        + &properties.summary();
-    // Without a failure, the lines above state the doubts.
-    let caveats =
-        if result.failed() == 0 { caveats.clone().without_doubts(&loaded.scenario) } else { caveats.clone() };
-    let caveats = caveats.sentences();
+        + &result.properties.summary();
+    let caveats = result.caveat_sentences(&loaded.scenario);
     let mut screen = Screen { answer, evidence: vec![evidence], caveats, next: Vec::new() };
     if let Some(seed) = loaded.seed.filter(|seed| result.runs.iter().all(|run| run.seed != *seed)) {
         screen.caveats.push(format!("the saved run has seed {seed}, which is not among these"));

@@ -10,6 +10,7 @@ use scenarios::format::build_id::program;
 use scenarios::format::escape::file_argument;
 use scenarios::format::schema::Scenario;
 use scenarios::format::validated::ValidScenario;
+use scenarios::runner::verdicts::rule::is_optional;
 use serde_json::{Value, json};
 use sim_core::types::number::{counted, number};
 
@@ -143,11 +144,17 @@ impl Report<'_> {
         if found.has_judged_nothing() {
             let advice = found.advice.as_ref().map_or(String::new(), |advice| format!(": {advice}"));
             let _ = writeln!(text, "no run has a verdict, so this hunt has tested nothing{advice}");
+        } else {
+            for check in found.undecided_checks().filter(|check| is_optional(&self.loaded.scenario, check)) {
+                let _ = writeln!(text, "{check} has no verdict in any run, so this hunt has not tested it");
+            }
         }
         text.extend(self.doubts().iter().map(|doubt| format!("no verdict: {doubt}\n")));
         screen.answer.push(text + &found.properties.summary());
         screen.caveats = if self.all {
             found.caveats.sentences()
+        } else if !found.bugs.is_empty() {
+            found.caveats.clone().without_chaos().sentences()
         } else {
             found.caveats.clone().without_chaos().without_doubts(&self.loaded.scenario).sentences()
         };

@@ -18,7 +18,7 @@ fn an_edit_of_a_module_is_no_nondeterminism() {
     for (handler, status, expected) in [
         ("echo here >&2; exit 1", 1, "matches the stored one"),
         (r#"reply '"type":"generate_ok","id":7'"#, 1, "because the program has changed"),
-        (COUNTER, 0, "no longer fails, in this run and 64 nearby"),
+        (COUNTER, 0, "the failure is also gone in 64 runs"),
     ] {
         write(handler);
         for run in ["kept", "kept/run.capsule"] {

@@ -74,14 +74,14 @@ fn check<'a>(document: &'a Value, name: &str) -> &'a Value {
 }
 
 #[test]
-fn a_test_shows_its_caveats_with_one_seed_and_with_several() {
+fn a_test_whose_fault_never_fires_has_no_verdict_with_one_seed_or_with_several() {
     let project = Project::new("caveats", COUNTER);
-    let idle = r#"--set faults+=(when:At(1s),probability:0%,target:One,fault:Pause)"#;
+    let idle = r#"--set faults+=(when:At(1s),probability:0.001%,target:One,fault:Pause)"#;
     for options in [idle.into(), format!("{idle} --seeds 2")] {
-        assert!(
-            out(&project.test(&options)).contains("caveat: the pause of one node at 1s was never injected"),
-            "{options}"
-        );
+        let output = project.test(&options);
+        let mentions = out(&output).matches("the pause of one node at 1s was never injected").count();
+        assert_eq!(code(&output), 1, "{options}");
+        assert!(mentions > 0, "{options}");
         assert_eq!(
             json(&project.test(&format!("{options} --json")))["caveats"][0]["kind"],
             "fault_never_injected"

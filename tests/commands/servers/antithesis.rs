@@ -126,7 +126,10 @@ fn faults_come_after_first_and_before_finally() {
     project.write("main/finally_a", "ls | grep -q busy && exit 5; say always true true clean");
     let pauses = r#"faults=[(when: Every(gap: "300ms"), target: All, fault: Pause, duration: "200ms")]"#;
     let document = json(&project.squall("run file.ron --json", &[pauses]));
-    assert_eq!((&document["verdict"], &document["marks"]["Always: clean"]), (&"pass".into(), &1.into()));
+    assert_eq!(
+        (&document["checks"][0]["verdict"], &document["marks"]["Always: clean"]),
+        (&"pass".into(), &1.into())
+    );
     assert_eq!(document["faults"][0]["at_ns"], 1_300_000_000);
     assert_eq!(document["faults"][0]["targets"], serde_json::json!(["db0"]));
     project.write("main/finally_a", "echo why; exit 3");
@@ -139,7 +142,12 @@ fn a_killed_command_is_no_failure_but_rules_out_finally() {
     project.write(DRIVER, "say always true true holds; sleep 1");
     project.write("main/finally_a", "exit 3");
     let exposed = [POWER_LOSS, "model.Servers.groups[1].spared=false"];
-    project.says("run file.ron", &exposed, 0, &["no `finally_` command has checked the final state"]);
+    project.says(
+        "run file.ron",
+        &exposed,
+        1,
+        &["UNKNOWN", "no `finally_` command has checked the final state"],
+    );
     project.write("main/eventually_a", "exit 4");
     project.says("run file.ron", &exposed, 1, &["eventually_a exited with status 4"]);
 }

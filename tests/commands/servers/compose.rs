@@ -164,7 +164,7 @@ fn a_value_from_outside_does_not_garble_an_assertion() {
         r#"Always "paid" fails details: {"n":${LIMIT}}"#,
     );
     application.write("load.sh", "printf '{\"cut\": \"always' > $ANTITHESIS_SDK_LOCAL_OUTPUT");
-    assert_says(&application.run(&[]), 0, "\"cut\": \"${RESTART}");
+    assert_says(&application.run(&[]), 1, "\"cut\": \"${RESTART}");
 }
 
 #[test]

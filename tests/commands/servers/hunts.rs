@@ -147,7 +147,7 @@ fn a_failed_assertion_hides_no_later_one() {
     for command in ["explore file.ron --seeds 2", "hunt file.ron --runs 8 --keep-settings --out found"] {
         project.says(command, &[], 1, &[r#""first" fails"#, r#""second" fails"#]);
     }
-    project.says("run found/always--second.capsule", &[], 0, &[r#""second" fails"#]);
+    project.says("run found/always--second.capsule", &[], 1, &[r#""second" fails"#]);
     for part in 0..2 {
         project.says(&format!("explore file.ron --seeds 2 --shard {part}/2 --out part{part}"), &[], 0, &[]);
     }

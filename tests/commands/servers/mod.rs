@@ -122,7 +122,7 @@ fn a_missing_server_names_its_package() {
 fn a_power_loss_loses_only_what_was_not_synced() {
     let Some(project) = Project::new("power") else { return };
     let unsynced = r#"model.Servers.groups[0].env={"SYNC":"true"}"#;
-    assert_says(&project.squall("run file.ron", &[]), 0, "throughput is not");
+    assert_says(&project.squall("run file.ron", &[]), 0, "PASS");
     assert_says(&project.squall("run file.ron", &[unsynced]), 1, "read nil");
     assert_says(&project.squall("run file.ron", &[unsynced, "faults[0].fault=Crash(KeepAll)"]), 0, "PASS");
     assert_says(&project.squall("run file.ron", &["faults[0].fault=Crash(Wipe)"]), 1, "read nil");

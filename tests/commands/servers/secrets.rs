@@ -12,7 +12,7 @@ fn a_report_has_logs_and_disks_only_on_request_and_its_player_has_the_same_run()
     // No mask knows this encoding.
     application.write(
         "db.sh",
-        ". ./.env; echo $WORD | tr a-z A-Z | tee kept; echo up; sleep 5.5; echo tired; sleep 99",
+        ". ./.env; echo $WORD | tr a-z A-Z | tee kept; echo up; sleep 5.5; echo tired; sleep 0.1; sleep 99",
     );
     let faults =
         r#"faults=[(when: On(event: Logs("ti*ed")), target: Nodes(["db0"]), fault: Pause, duration: "1s")]"#;

@@ -7,7 +7,7 @@ use crate::format::schema::{CheckSpec, Scenario};
 use crate::runner::verdicts::CheckResult;
 
 /// Name of the mark that counts deadlocks, and of the check that a run with a deadlock fails.
-pub(crate) const CHECK: &str = "deadlock";
+pub const CHECK: &str = "deadlock";
 
 /// Reports a run's deadlocks among the `results` of its checks. They fail the check [`CHECK`], unless the scenario has a
 /// check of that mark, which then decides.

@@ -6,8 +6,7 @@ use checks::verdict::Verdict;
 use sim_core::records::Record;
 use sim_core::types::number::whole;
 
-use super::{CheckResult, evidence};
-use crate::campaigns::caveat_tally::CaveatTally;
+use super::{CheckResult, evidence, faults};
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::runner::caveats::Caveat;
 
@@ -67,9 +66,9 @@ pub(crate) fn withdraw(
     {
         return withdrawn;
     }
-    let mut tally = CaveatTally::default();
-    tally.add(0, None, caveats);
-    let of_faults = tally.untested_faults(scenario).first().map(about_faults);
+    let singly: Vec<Caveat> = caveats.iter().flat_map(Caveat::split).collect();
+    let untested = faults::untested(scenario, singly.iter().map(|caveat| (caveat, 1)), 1);
+    let of_faults = untested.first().map(about_faults);
     let of_programs =
         caveats.iter().find(|caveat| matches!(caveat, Caveat::NotReady { .. } | Caveat::Untested { .. }));
     for (name, doubt) in [(FAULTS, of_faults), (EVIDENCE, of_programs.map(ToString::to_string))] {

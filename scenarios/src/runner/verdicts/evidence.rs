@@ -12,6 +12,7 @@ use sim_core::faults::Fault;
 use sim_core::records::{Injection, Record};
 use sim_core::{Entry, Load, Time};
 
+use super::faults::is_left_to_chance;
 use super::{CheckResult, phases};
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::runner::caveats::Caveat;
@@ -94,8 +95,7 @@ pub(crate) fn doubts(
     if record.violation.is_some() {
         return Vec::new();
     }
-    // A script has exactly the operations that its author wants.
-    let is_sampled = scenario.clients.iter().any(|group| !matches!(group.load, Load::Script(_)));
+    let is_sampled = samples(scenario, &(Time::ZERO..Time::NEVER));
     let has_trail = scenario.is_audited() && scenario.model.get().contract().is_some();
     let has_final_state = metrics.contains_key("lost_writes");
     let in_flight = LazyCell::new(|| InFlight::of(record));
@@ -107,7 +107,7 @@ pub(crate) fn doubts(
             Evidence::ObservationsOrState if has_trail => {}
             Evidence::ObservationsOrState if matches!(check, CheckSpec::Durable(_)) && has_final_state => {}
             Evidence::Observations | Evidence::ObservationsOrState => observers.push(name),
-            Evidence::Sample { period, needed } if is_sampled => {
+            Evidence::Sample { period, needed } if samples(scenario, &period) => {
                 let entries = &record.history.entries;
                 let first = entries.partition_point(|entry| entry.invoked < period.start);
                 let invoked = entries[first..].iter().take_while(|entry| entry.invoked < period.end);
@@ -130,6 +130,15 @@ pub(crate) fn doubts(
     caveats
 }
 
+/// Returns whether any clients send random operations in a period. A script has exactly those that its author wants.
+fn samples(scenario: &Scenario, period: &Range<Time>) -> bool {
+    let mut random = scenario.clients.iter().filter(|group| !matches!(group.load, Load::Script(_)));
+    random.any(|group| {
+        Time::ZERO + group.start < period.end
+            && group.stop.is_none_or(|stop| Time::ZERO + stop > period.start)
+    })
+}
+
 fn has_only_failures(record: &Record) -> bool {
     let entries = &record.history.entries;
     !entries.is_empty() && !entries.iter().any(Entry::is_ok)
@@ -148,6 +157,11 @@ fn of_observers(scenario: &Scenario, record: &Record, checks: Vec<String>, is_sa
     let observations = vacuity::observations(&record.history);
     let operations = observations.clone().take(OPERATIONS_MIN as usize).count() as u64;
     if operations == 0 {
+        // A script that reads after a failed update tests that the update has left no trace.
+        let is_failed_update = |entry: &Entry| entry.is_failed() && !entry.operation.call.is_read_only();
+        if !is_sampled && record.history.entries.iter().any(is_failed_update) {
+            return Vec::new();
+        }
         // The other checks are then unknown, or have the final state of the replicas.
         return Vec::from_iter(
             checks.contains(&CheckSpec::Linearizable.name()).then_some(Caveat::NoReadAfterWrite),
@@ -166,7 +180,13 @@ fn of_observers(scenario: &Scenario, record: &Record, checks: Vec<String>, is_sa
         let mut injections = record.effective_faults().filter(|fault| fault.line == *line).peekable();
         injections.peek().is_some() && !injections.any(is_tested)
     };
-    let faults: Vec<usize> = (0..scenario.faults.len()).filter(is_untested).collect();
+    let mut faults: Vec<usize> = (0..scenario.faults.len()).filter(is_untested).collect();
+    if !faults.is_empty() && record.effective_faults().any(is_tested) {
+        // A fault that is left to chance may come too late, just as it may not come at all.
+        faults.retain(|line| {
+            !is_left_to_chance(&scenario.faults[*line]) || scenario.faults[*line].fault.destroys_data()
+        });
+    }
     if !faults.is_empty() {
         return vec![Caveat::NoReadAfterFault { faults, names: FaultNames::of(scenario), checks }];
     }

@@ -1,8 +1,9 @@
 //! Evaluates a scenario's checks on a run's record. `doubts` withdraws the passes without grounds, and `rule` judges the run.
 
-pub(crate) mod deadlock;
+pub mod deadlock;
 pub mod doubts;
 mod evidence;
+pub(crate) mod faults;
 mod initial;
 mod order;
 pub mod program;
@@ -115,12 +116,7 @@ pub fn run_checks(
     };
     let unsupported = unsupported_calls::unsupported_in_run(scenario, &record.history)
         .map(|reason| CheckResult::unknown(unsupported_calls::CHECK, reason));
-    let mut results: Vec<CheckResult> = scenario.all_checks().map(result).collect();
-    // A violation ends the run, so it counts even if the scenario does not list the check.
-    if record.violation.is_some() && scenario.all_checks().all(|check| *check != CheckSpec::Invariants) {
-        results.push(result(&CheckSpec::Invariants));
-    }
-    results.extend(unsupported);
+    let mut results = scenario.all_checks().map(result).chain(unsupported).collect();
     deadlock::report(scenario, record, &mut results);
     results
 }

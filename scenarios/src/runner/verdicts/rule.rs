@@ -72,9 +72,8 @@ fn meets(scenario: &Scenario, expect: &Expect, checks: &[CheckResult], lacking: 
     let mut expected = checks.iter().filter(|check| is_expected(expect, &check.name));
     let shown = expected.clone().find(|check| check.verdict.is_fail());
     let is_cured = least == 0.0 && expected.any(|check| check.verdict == Verdict::Pass);
-    let invariants = CheckSpec::Invariants.name();
     // A violated invariant ends the run, which leaves the other checks undecided.
-    let has_stopped = shown.is_some_and(|check| check.name == invariants);
+    let has_stopped = shown.is_some_and(|check| check.name == CheckSpec::Invariants.name());
     let mut specs = scenario.all_checks();
     checks.iter().all(|result| {
         let spec = specs.next();
@@ -86,10 +85,8 @@ fn meets(scenario: &Scenario, expect: &Expect, checks: &[CheckResult], lacking: 
                 !is_expected && spec.is_some() && (has_stopped || is_optional(scenario, &result.name))
             }
             Verdict::Fail(_) if is_expected => most > 0.0,
-            // A process that stays down, or a violated invariant, may be the very failure that another check shows.
-            Verdict::Fail(_) if spec.is_none() => {
-                shown.is_some() && [external::CHECK, &invariants].contains(&result.name.as_str())
-            }
+            // A process that stays down may be the very failure that the scenario shows with another check.
+            Verdict::Fail(_) if result.name == external::CHECK => shown.is_some(),
             Verdict::Fail(_) => is_cured && matches!(spec, Some(CheckSpec::Reaches(_))),
         }
     })

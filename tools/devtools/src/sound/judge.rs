@@ -14,6 +14,8 @@ const NO_PROMISE: &str = "no-promise";
 pub fn judge(family: &str, seed: u64, text: &str) -> Result<Record, String> {
     let name = format!("{family}-{seed}");
     let loaded = ValidScenario::parse(&name, text, &[]).map_err(|error| error.to_string())?;
+    // Random worlds are a search for failures.
+    let loaded = ValidScenario { needs_evidence: false, ..loaded };
     let outcome = catch_unwind(AssertUnwindSafe(|| run(&loaded, seed, &RunOptions::default())))
         .map_err(|_| "panicked".to_string())?;
     let scenario = &loaded.scenario;

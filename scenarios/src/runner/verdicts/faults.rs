@@ -1,0 +1,72 @@
+//! Finds the faults that a run, or every run of a campaign, has left untested.
+
+use sim_core::faults::{Fault, PlannedFault, Trigger};
+use sim_core::{Distribution, Ratio};
+
+use crate::format::schema::Scenario;
+use crate::runner::caveats::Caveat;
+
+/// Number of runs of which one must inject even a fault that is left to chance.
+const RUNS_FOR_CHANCE: u64 = 20;
+
+/// The runs in which a fault has tested nothing.
+#[derive(Clone, Default)]
+struct Misses<'c> {
+    never_injected: u64,
+    without_effect: u64,
+    caveats: Vec<&'c Caveat>,
+}
+
+/// Returns the caveats of the faults that none of `runs` runs has tested. Each of `caveats` names one fault, and comes with
+/// the number of runs that have it.
+///
+/// A fault that is left to chance may miss a few runs, or find nothing to affect, if another fault has had an effect.
+pub(crate) fn untested<'c>(
+    scenario: &Scenario,
+    caveats: impl Iterator<Item = (&'c Caveat, u64)>,
+    runs: u64,
+) -> Vec<Caveat> {
+    let mut misses = vec![Misses::default(); scenario.faults.len()];
+    for (caveat, count) in caveats {
+        let (Caveat::FaultNeverInjected { faults, .. } | Caveat::FaultWithoutEffect { faults, .. }) = caveat
+        else {
+            continue;
+        };
+        let Some(&index) = faults.first().filter(|index| **index < misses.len()) else { continue };
+        match caveat {
+            Caveat::FaultNeverInjected { .. } => misses[index].never_injected += count,
+            _ if is_passed_by_immunity(&scenario.faults[index].fault) => continue,
+            _ => misses[index].without_effect += count,
+        }
+        misses[index].caveats.push(caveat);
+    }
+    let is_tested = |own: &Misses<'_>| own.never_injected + own.without_effect < runs;
+    let has_tested = misses.iter().any(is_tested);
+    let mut doubts: Vec<Caveat> = Vec::new();
+    for (fault, own) in scenario.faults.iter().zip(&misses).filter(|(_, own)| !is_tested(own)) {
+        if has_tested && is_left_to_chance(fault) && (runs < RUNS_FOR_CHANCE || own.without_effect > 0) {
+            continue;
+        }
+        for caveat in &own.caveats {
+            if !doubts.iter_mut().any(|known| known.absorb(caveat)) {
+                doubts.push((*caveat).clone());
+            }
+        }
+    }
+    doubts
+}
+
+/// A system that ignores its clock has passed the test of a wrong one.
+fn is_passed_by_immunity(fault: &Fault) -> bool {
+    matches!(fault, Fault::ClockForward(_) | Fault::ClockBack(_) | Fault::ClockDrift { .. })
+}
+
+/// Returns whether the seed decides if a run has the fault at all.
+pub(super) fn is_left_to_chance(fault: &PlannedFault) -> bool {
+    fault.probability != Ratio::ONE
+        || match &fault.when {
+            Trigger::Randomly { .. } | Trigger::Chance { .. } => true,
+            Trigger::Every { gap, .. } => !matches!(gap, Distribution::Fixed(_)),
+            _ => false,
+        }
+}

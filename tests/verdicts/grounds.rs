@@ -1,0 +1,117 @@
+//! The rule for verdicts: a doubt makes a run unknown, and a campaign needs enough runs without one.
+
+use scenarios::runner::verdicts::rule::is_enough;
+use serde_json::Value;
+
+use super::{assert_says, said, squall};
+
+const SERVICE: &str = "healthy-service.yaml";
+const NEVER: &str = r#"(when:On(event:Mark("rejected")),target:One,fault:Pause)"#;
+const USELESS: &str = "(when:At(1s),target:One,fault:SlowDisk(factor:10))";
+
+#[track_caller]
+fn check(command: &str, expected: (&str, i32)) -> Value {
+    let output = squall(&format!("{command} --json"));
+    let found = crate::common::json(&output);
+    assert_eq!(
+        (found["verdict"].as_str(), output.status.code()),
+        (Some(expected.0), Some(expected.1)),
+        "{command}: {found}"
+    );
+    found
+}
+
+#[test]
+fn a_campaign_needs_half_of_its_runs_or_a_hundred() {
+    let cases = [
+        (0, 0, false),
+        (0, 1, false),
+        (1, 1, true),
+        (1, 3, false),
+        (5, 10, true),
+        (99, 999, false),
+        (100, 999, true),
+    ];
+    for (tested, runs, expected) in cases {
+        assert_eq!(is_enough(tested, runs), expected, "{tested} of {runs}");
+    }
+}
+
+#[test]
+fn a_fault_that_tests_nothing_leaves_every_command_undecided() {
+    for command in ["run", "explore --seeds 2", "hunt --runs 1 --by seeds"] {
+        check(&format!("{command} {SERVICE} --set load.api=10/s"), ("pass", 0));
+        for fault in [NEVER, USELESS] {
+            check(&format!("{command} {SERVICE} --set load.api=10/s --set faults+={fault}"), ("unknown", 1));
+        }
+    }
+}
+
+#[test]
+fn an_untested_fault_is_named_once_with_a_remedy() {
+    for command in ["run", "explore --seeds 2", "replay"] {
+        let text = said(&squall(&format!("{command} {SERVICE} --set faults+={NEVER}")));
+        assert_eq!(text.matches("faults[1] was never injected").count(), 1, "{command}");
+        assert!(text.contains("change the trigger or the target"), "{command}");
+    }
+}
+
+#[test]
+fn a_fault_that_is_left_to_chance_may_miss_a_few_runs() {
+    let rare = "(when:At(2s),target:One,fault:Pause,probability:0.001%)";
+    let beside = format!("{SERVICE} --set load.api=10/s --set faults+={rare}");
+    check(&format!("run {beside}"), ("pass", 0));
+    check(&format!("explore {beside} --seeds 19"), ("pass", 0));
+    check(&format!("explore {beside} --seeds 20"), ("unknown", 1));
+    check(&format!("run {SERVICE} --set faults=[{rare}]"), ("unknown", 1));
+}
+
+#[test]
+fn a_system_that_ignores_its_clock_passes_the_test_of_a_wrong_one() {
+    check(&format!("run {SERVICE} --set faults+=(when:At(1s),target:All,fault:ClockBack(1s))"), ("pass", 0));
+}
+
+/// A share of 95% needs 20 operations. The number in 8 s has a Poisson distribution, with a mean of 24 or 16.
+#[test]
+fn a_campaign_passes_if_most_runs_have_evidence() {
+    let explore =
+        format!("explore {SERVICE} --seeds 30 --set checks=[Available(95%)] --set faults=[] --set load.api");
+    for (rate, expected) in [("3/s", ("pass", 0)), ("2/s", ("unknown", 1))] {
+        let found = check(&format!("{explore}={rate}"), expected);
+        let undecided = found["unknown"].as_array().expect("a list").len();
+        assert!((1..30).contains(&undecided), "{rate}: {undecided}");
+    }
+}
+
+#[test]
+fn one_run_at_a_limit_leaves_a_campaign_undecided() {
+    let events =
+        |seed: u64| document(&format!("run {SERVICE} --seed {seed}"))["events"].as_u64().expect("a count");
+    let most = (1..=3).map(events).max().expect("three runs");
+    let found = check(&format!("explore {SERVICE} --seeds 3 --max-events {}", most - 10), ("unknown", 1));
+    assert_eq!(found["unknown"].as_array().map(Vec::len), Some(1));
+}
+
+#[test]
+fn a_scenario_without_checks_only_measures() {
+    for command in ["run", "explore --seeds 2"] {
+        check(&format!("{command} {SERVICE} --set checks=[]"), ("unknown", 0));
+    }
+}
+
+#[test]
+fn a_verdict_must_hold_at_both_ends_of_a_range() {
+    let run = "run unknown-workers.yaml";
+    assert_says(run, 1, "but with stock.workers=4:");
+    check("explore unknown-workers.yaml --seeds 2", ("unknown", 1));
+    check(&format!("{run} --set load.stock=30/s --set checks=[Available(95%)]"), ("pass", 0));
+    check(&format!("{run} --set stock.workers=10"), ("pass", 0));
+    check(&format!("{run} --set stock.workers=4"), ("fail", 1));
+}
+
+#[test]
+fn a_load_that_was_never_measured_gives_no_pass() {
+    let unknown = format!("run {SERVICE} --set model.Service.services.api.capacity=Unknown(recorded_load");
+    assert_says(&format!("{unknown}:1/s)"), 1, "past the recorded load");
+    check(&format!("{unknown}:50/s)"), ("pass", 0));
+}
