@@ -80,7 +80,7 @@ pub(crate) fn check_named(scenario: &str, overrides: &[String], seeds: u64) -> s
 pub fn check_scenario<M: Model>(name: &str, scenario: &Scenario, seeds: u64) -> sim::Exploration {
     registry::add::<M>();
     let loaded =
-        ValidScenario::parse(name, &scenario.to_text(), &[]).unwrap_or_else(|reason| panic!("{reason}"));
+        ValidScenario::stored(name, &scenario.to_text(), &[]).unwrap_or_else(|reason| panic!("{reason}"));
     require(determinism::sample(&loaded, only_seed().unwrap_or(1)));
     explore_and_assert(&loaded, seeds, None)
 }
@@ -98,6 +98,7 @@ pub fn check_scenario<M: Model>(name: &str, scenario: &Scenario, seeds: u64) -> 
 pub fn check_capsule<M: Model>(text: &str) {
     registry::add::<M>();
     let capsule = Capsule::parse(text, "capsule").unwrap_or_else(|reason| panic!("{reason}"));
+    crate::input::notes::print_dropped([&capsule.loaded]);
     require(determinism::sample(&capsule.loaded, capsule.seed));
     let name = &capsule.loaded.name;
     match recheck(&capsule) {
@@ -129,6 +130,7 @@ fn is_cut_short(capsule: &Capsule) -> bool {
 }
 
 fn assert_kept_runs_pass(loaded: &ValidScenario, kept: &mut Regressions) {
+    crate::input::notes::print_dropped(kept.scenarios());
     let (review, written) = kept.review();
     let warnings = review.others.iter().filter_map(|(name, state)| recheck_warning(name, state));
     warnings.for_each(|warning| say!("warning: {warning}"));

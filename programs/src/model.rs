@@ -5,11 +5,12 @@ use std::sync::Arc;
 
 use checks::metric::maelstrom::SERVER_MESSAGES;
 use models::interface::capabilities::{
-    Capabilities, ClientRules, FaultWarnings, LiveNodes, Probes, ReadinessProbe, TotalsProbe,
+    Capabilities, ClientRules, LiveNodes, Probes, ReadinessProbe, TotalsProbe,
 };
 use models::interface::exchanges::{Exchanges, Logged, Turn};
 use models::interface::external::External;
 use models::interface::hooks::ModelHooks;
+use models::interface::ignored::Ignores;
 use models::interface::{Cluster, Delays, Knob, Model, NodeState, StateView};
 use sim_core::clients::{ClientConfig, Refiner};
 use sim_core::engine::nodes::any_node::{AnyMessage, AnyTimer};
@@ -108,7 +109,8 @@ impl Program {
     fn capabilities(&self) -> Capabilities<'_> {
         Capabilities {
             clients: Some(self),
-            faults: Some(self),
+            ignores: Some(self),
+            is_diskless: true,
             external: Some(self),
             exchanges: Some(self),
             ..Capabilities::default()
@@ -156,14 +158,17 @@ impl Exchanges for Program {
     }
 }
 
-impl FaultWarnings for Program {
-    fn warning(&self, _: &Cluster, fault: &Fault) -> Option<String> {
+impl Ignores for Program {
+    fn ignored_fault(&self, fault: &Fault) -> Option<(&'static str, &'static str)> {
         let is_of_disk = fault.destroys_data()
             || matches!(
                 fault,
                 Fault::Crash(Crash::Torn) | Fault::SlowDisk { .. } | Fault::SyncFails(_) | Fault::SyncLies(_)
             );
-        is_of_disk.then(|| "a program's files are real, so faults of the disk do not change them".into())
+        is_of_disk.then_some((
+            "a program's files are real, so faults of the disk do not change them",
+            "use `Crash(KeepAll)`, or run the program with the model `Servers`",
+        ))
     }
 }
 

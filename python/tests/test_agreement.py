@@ -27,7 +27,7 @@ CASES = {
     "pass": Case({}, "pass"),
     "failure": Case(IMPOSSIBLE, "fail"),
     "expected failure": Case(IMPOSSIBLE | EXPECTS_FAILURE, "fail"),
-    "missing failure": Case({"checks": '[Metric("availability", 0, 1)]'} | EXPECTS_FAILURE, "pass"),
+    "missing failure": Case({"checks": '[Metric("availability", 0.01, 1)]'} | EXPECTS_FAILURE, "pass"),
     "never fired": Case({"checks": '[Sometimes("hedged")]'}, "unknown", "no_verdict"),
     "limit": Case({"run.limits.events": "20"}, "unknown", "limit"),
     "idle fault": Case(IDLE_FAULT, "pass", "fault_never_injected"),

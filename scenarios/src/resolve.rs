@@ -43,7 +43,8 @@ fn not_a_scenario(name: &str, scenarios: &[String]) -> ScenarioError {
 
 /// Loads a capsule's scenario with overrides, keeping the capsule's seed.
 fn from_capsule(name: &str, capsule: &Capsule, overrides: &[String]) -> Result<ValidScenario, ScenarioError> {
-    let scenario = ValidScenario::parse(name, &capsule.loaded.text, overrides)?;
+    let scenario =
+        ValidScenario::stored(name, &capsule.loaded.text, overrides)?.as_change_of(&capsule.loaded)?;
     Ok(ValidScenario { seed: Some(capsule.seed), is_capsule: true, ..scenario })
 }
 

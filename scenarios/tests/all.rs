@@ -4,6 +4,7 @@ mod defaults;
 mod determinism;
 mod errors;
 mod graph;
+mod ignored;
 mod library;
 mod metric_laws;
 mod mutations;

@@ -9,7 +9,7 @@ const GOOD: &str = r#"(
     model: Solo(durable: true),
     cluster: (nodes: 3, disk: (sync: Fixed("1ms"))),
     network: (
-        link: (latency: Uniform(min: "1ms", max: "2ms")),
+        rng_scope: PerLink,
         topology: (
             regions: {"east": ["a", "b"], "west": []},
             within_zone: (latency: "200us"),
@@ -82,7 +82,7 @@ const SPOILED: &[(&str, &str)] = &[
     ("Partition(shape: Isolate)", "Pause(shape: Isolate)"),
     ("Loss(\"10%\")", "Loss"),
     ("Open(rate: \"50/s\")", "Open(\"50/s\")"),
-    ("(latency: Uniform(min: \"1ms\", max: \"2ms\"))", "\"1ms\""),
+    ("(latency: \"200us\")", "\"1ms\""),
     // Missing fields.
     ("    model: Solo(durable: true),\n", ""),
     ("count: 2,", ""),

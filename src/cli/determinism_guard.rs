@@ -19,14 +19,15 @@ use crate::findings::findings;
 const SCENARIOS_MAX: usize = 8;
 
 /// Checks one seed of a campaign's scenarios for determinism. If there are many, checks an evenly spaced sample that
-/// includes the first and the last. Also prints the paths of short names, the notes of programs,
-/// and any limit of the model's results.
+/// includes the first and the last. Also prints the paths of short names, the dropped settings,
+/// the notes of programs, and any limit of the model's results.
 pub fn check_sample<'a>(
     scenarios: impl IntoIterator<Item = &'a ValidScenario>,
     seed: u64,
 ) -> Option<ExitCode> {
     let all: Vec<&ValidScenario> = scenarios.into_iter().collect();
     super::notes::short_names(all.iter().copied());
+    crate::input::notes::print_dropped(all.iter().copied());
     all.iter()
         .find(|loaded| loaded.scenario.model.external().is_some())
         .inspect(|loaded| warn_of_binaries(loaded));
@@ -45,7 +46,7 @@ pub fn sample(all: &[&ValidScenario], seed: u64) -> Result<(), Nondeterminism> {
 /// and when the programs run on the wall clock.
 pub fn warn_of_binaries(loaded: &ValidScenario) {
     if loaded.scenario.model.external().is_some() {
-        loaded.notes.iter().for_each(|note| say!("squall: {note}"));
+        loaded.notes.iter().for_each(|note| crate::input::notes::print_once(note));
     }
 }
 

@@ -1,6 +1,7 @@
 //! Prints on standard error how Squall has read a scenario and its overrides.
 
 use indexmap::IndexSet;
+use scenarios::campaigns::manifest::RunManifest;
 use scenarios::format::escape::quoted;
 use scenarios::format::validated::ValidScenario;
 use studies::options::metric_names::Completion;
@@ -10,6 +11,13 @@ pub fn short_names<'a>(scenarios: impl IntoIterator<Item = &'a ValidScenario>) {
     let names: IndexSet<_> = scenarios.into_iter().flat_map(|loaded| &loaded.short_names).collect();
     for (name, path) in names {
         say!("squall: {name} is {path}");
+    }
+}
+
+/// Prints the dropped settings of a folder's scenarios.
+pub fn dropped_in(manifest: &RunManifest) {
+    for loaded in manifest.scenarios().keys().filter_map(|hash| manifest.scenario(hash).ok()) {
+        crate::input::notes::print_dropped([&loaded]);
     }
 }
 
@@ -30,6 +38,6 @@ pub fn beside_caveats(loaded: &ValidScenario, is_json: bool) {
     let repeats = is_json || loaded.scenario.model.external().is_some();
     let warnings: Vec<String> = loaded.warnings.iter().map(ToString::to_string).collect();
     for note in loaded.notes.iter().filter(|note| repeats || !warnings.contains(note)) {
-        say!("squall: {note}");
+        crate::input::notes::print_once(note);
     }
 }

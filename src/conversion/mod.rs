@@ -106,6 +106,7 @@ pub fn source_text(name: &str) -> Result<String, ScenarioError> {
 
 /// Returns a scenario file that repeats the run of a capsule or a link.
 fn with_seed(loaded: &ValidScenario) -> String {
+    crate::input::notes::print_dropped([loaded]);
     Scenario { seed: Some(loaded.seed()), ..loaded.scenario.clone() }.to_short_text()
 }
 

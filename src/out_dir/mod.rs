@@ -299,6 +299,7 @@ pub fn regenerate_report(dir: &Path) -> Result<Vec<PathBuf>, CliError> {
 fn record_again(stored: &StoredRun, dir: &Path) -> Option<(Recorded, ValidScenario)> {
     let text = files::read(&dir.join(CAPSULE)).ok()?;
     let capsule = Capsule::parse(&text, CAPSULE).ok()?;
+    crate::input::notes::print_dropped([&capsule.loaded]);
     let record = || {
         let (outcome, _, observations) =
             Observations::for_page(&capsule.loaded, capsule.seed, &Arc::default());

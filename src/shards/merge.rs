@@ -258,6 +258,7 @@ fn load_job_scenario(manifest: &Manifest, recipe: &RunManifest) -> Result<ValidS
     let kept = recipe.scenario(job.hashes.first().map_or("", String::as_str));
     // Another build may hash the same scenario differently, so only the saved copy is known to be the right one.
     if manifest.version != build() {
+        crate::cli::notes::dropped_in(recipe);
         return kept;
     }
     let name = job.scenarios.first().cloned().unwrap_or_default();

@@ -112,6 +112,7 @@ impl Sim {
 
     fn load(&self, seed: u64) -> Result<ValidScenario, Error> {
         let loaded = load(&self.scenario, &self.overrides()?).map_err(Error::of)?;
+        crate::input::notes::print_dropped([&loaded]);
         determinism::sample(&loaded, seed).map_err(Error::of)?;
         Ok(loaded)
     }

@@ -138,7 +138,7 @@ fn every_kind_of_result_agrees() {
         (&[], "pass", true, None),
         (&[impossible], "fail", false, None),
         (&[impossible, expects_failure], "fail", true, None),
-        (&[r#"checks=[Metric("availability", 0, 1)]"#, expects_failure], "pass", false, None),
+        (&[r#"checks=[Metric("availability", 0.01, 1)]"#, expects_failure], "pass", false, None),
         (&[r#"checks=[Sometimes("hedged")]"#], "unknown", false, Some("no_verdict")),
         (&["run.limits.events=20"], "unknown", false, Some("limit")),
         (&[IDLE_FAULT], "pass", true, Some("fault_never_injected")),

@@ -26,15 +26,7 @@ const BASE: &[(&str, &str)] = &[
     ("about", r#""a base for fragments""#),
     ("model", "Raft()"),
     ("cluster", "(nodes: 5)"),
-    (
-        "network",
-        r#"(link: (latency: Fixed("1ms")), topology: Some((
-            regions: {"eu": ["a", "b"], "us": []},
-            within_zone: (latency: Fixed("100us")),
-            between_regions: (latency: Fixed("0")),
-            rtt: [("eu", "us", "90ms")],
-        )))"#,
-    ),
+    ("network", r#"(link: (latency: Fixed("1ms")))"#),
     (
         "clients",
         r#"[(count: 2, load: Open(rate: "5/s"), mix: (operations: [(Read, 1), (Write, 1)], keys: 3),

@@ -76,7 +76,7 @@ impl Project {
                     retry: (timeout: "100ms", attempts: 1))],
                 faults: [{faults}],
                 run: (duration: "2s"),
-                checks: [Linearizable, Available("0%")],
+                checks: [Linearizable, Available("1%")],
             )"#
         );
         std::fs::write(self.0.join("faulty.ron"), text).expect("a file");

@@ -13,7 +13,7 @@ use crate::common::{code, folder};
 /// that qualify a check.
 /// `squall-tokio/tests/escapes.rs` has `escape`, and `races.rs` there has `delay_never_applied`.
 /// `scenarios/tests/graph/infrastructure.rs` has `survives_zone`.
-const CAVEATS: [(&str, &str, &str); 8] = [
+const CAVEATS: [(&str, &str, &str); 7] = [
     ("unfinished_work", "operations unfinished", "--set model.Service.services.api.steps=[Work(500ms)]"),
     (
         "fault_never_injected",
@@ -33,11 +33,6 @@ const CAVEATS: [(&str, &str, &str); 8] = [
         r#"--set model.Service.services.api.admit_by=(decide:["admit=1/queue"])"#,
     ),
     ("no_check", "has no checks", "--set checks=[]"),
-    (
-        "duration_ignored",
-        "boots at once",
-        "--set faults=[(when:At(1s),target:One,fault:Restart,duration:Fixed(1s))]",
-    ),
 ];
 
 /// The forms in which a command gives its result. Each includes those before it.
@@ -64,14 +59,13 @@ const COMMANDS: [(&str, Forms); 10] = [
 ];
 
 /// The pairs for which the command refuses to give a result, with words of its message.
-const REFUSED: [(&str, &str, &str); 7] = [
+const REFUSED: [(&str, &str, &str); 6] = [
     ("no_check", "hunt", "has no check"),
     ("limit", "metastable", "limit of 300 events"),
     ("limit", "validate", "limit of 300 events"),
     ("policy_error", "metastable", "has an error in admit_by"),
     ("policy_error", "validate", "has an error in admit_by"),
     ("policy_error", "diagnose", "has an error in admit_by"),
-    ("duration_ignored", "validate", "requires a graph of services"),
 ];
 
 fn complaint(number: usize) -> Option<String> {
@@ -81,15 +75,8 @@ fn complaint(number: usize) -> Option<String> {
         // The recording is the check.
         return None;
     }
-    let (scenario, parameter, load) = if kind == "duration_ignored" {
-        (
-            "raft/healthy --set run.duration=3s --set run.quiet_period=1s",
-            "cluster.nodes=3,5",
-            "clients[0].load.rate",
-        )
-    } else {
-        ("healthy-service.yaml", "model.Service.services.api.workers=2,3", "load.api")
-    };
+    let (scenario, parameter, load) =
+        ("healthy-service.yaml", "model.Service.services.api.workers=2,3", "load.api");
     let line =
         format!("{} {scenario} {cause}", command.replace("PARAMETER", parameter).replace("LOAD", load));
     let dir = folder(&format!("caveats/{number}"));

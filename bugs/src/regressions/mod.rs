@@ -281,6 +281,11 @@ impl Regressions {
         Ok(self.name(index))
     }
 
+    /// Returns the scenarios of the saved runs.
+    pub fn scenarios(&self) -> impl Iterator<Item = &ValidScenario> {
+        self.runs.iter().map(|saved| &saved.capsule.loaded)
+    }
+
     /// Returns the file's text up to the end of its last run.
     fn text(&self) -> String {
         self.runs.iter().map(|saved| saved.text.as_str()).collect()
@@ -296,7 +301,7 @@ fn saved_runs(text: &str, path: &Path, model: &ModelSpec) -> Result<Vec<SavedRun
 /// Gives a run with the current model settings the knobs that a hunt had turned in its `text`. The failure may need them,
 /// and a knob cannot fix a safety bug. It can fix any other failure.
 fn with_saved_knobs(capsule: Capsule, text: &str) -> Capsule {
-    let ValidScenario { name, scenario, seed, .. } = &capsule.loaded;
+    let ValidScenario { name, scenario, seed, dropped, .. } = &capsule.loaded;
     let is_safety = capsule.check.as_ref().is_some_and(|check| judges(&capsule.loaded, check));
     let (true, Ok(saved), Ok(knobs)) = (is_safety, Capsule::parse(text, name), Knobs::of(scenario, &[]))
     else {
@@ -304,7 +309,8 @@ fn with_saved_knobs(capsule: Capsule, text: &str) -> Capsule {
     };
     let mut scenario = scenario.clone();
     knobs.restore(&mut scenario, &saved.loaded.scenario);
-    Capsule { loaded: ValidScenario { seed: *seed, ..ValidScenario::of(name, scenario) }, ..capsule }
+    let loaded = ValidScenario { seed: *seed, dropped: dropped.clone(), ..ValidScenario::of(name, scenario) };
+    Capsule { loaded, ..capsule }
 }
 
 /// Returns the settings of a scenario's model, by name.

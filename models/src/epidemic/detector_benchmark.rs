@@ -10,6 +10,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use sim_core::{Call, ConfigError, Context, Describe, Node, NodeGroup, Peer, SimDuration};
 
+use crate::interface::capabilities::diskless;
 use crate::interface::facts::{Beliefs, Heartbeats};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
@@ -175,7 +176,7 @@ impl Model for Detectors {
 
     const WORDS: Option<Vocabulary> =
         Some(Vocabulary { roles: &[], marks: &["suspected", "trusted again"], messages: &["heartbeat"] });
-    const HOOKS: ModelHooks<Self> = built_in_hooks!(Detectors);
+    const HOOKS: ModelHooks<Self> = ModelHooks { capabilities: diskless, ..built_in_hooks!(Detectors) };
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         if self.interval == SimDuration::ZERO {

@@ -4,8 +4,6 @@
 use sim_core::clients::ClientConfig;
 use sim_core::faults::Fault;
 use sim_core::nodes::Hosting;
-use sim_core::policy::custom::decision::Decision;
-use sim_core::policy::custom::settings::CustomPolicy;
 use sim_core::records::Unready;
 use sim_core::records::audit::{Contract, Fact};
 use sim_core::{ConfigError, Node, NodeGroup, Peer, SimDuration, Time, TraceSpan};
@@ -13,6 +11,7 @@ use sim_core::{ConfigError, Node, NodeGroup, Peer, SimDuration, Time, TraceSpan}
 use super::deadlock::Deadlocks;
 use super::exchanges::Exchanges;
 use super::external::External;
+use super::ignored::Ignores;
 use super::planning::{Planning, Ranged};
 use super::progress::ProgressProbe;
 use super::runtime::Runtime;
@@ -25,6 +24,7 @@ pub struct Capabilities<'a> {
     pub sizing: Option<&'a dyn Sizing>,
     pub clients: Option<&'a dyn ClientRules>,
     pub faults: Option<&'a dyn FaultWarnings>,
+    pub ignores: Option<&'a dyn Ignores>,
     pub infrastructure: Option<&'a dyn Infrastructure>,
     pub parts: Option<&'a dyn Parts>,
     pub tracing: Option<&'a dyn Tracing>,
@@ -38,6 +38,8 @@ pub struct Capabilities<'a> {
     pub runtime: Option<&'a dyn Runtime>,
     /// A scenario with checks must have `Invariants` among them.
     pub requires_invariants: bool,
+    /// No node uses the simulated disk.
+    pub is_diskless: bool,
     /// Nodes answer reads with `Context::reply_list`.
     pub shares_lists: bool,
     /// The settings whose other values can break safety. The story of a violation tries the default of each.
@@ -119,8 +121,6 @@ pub trait Parts {
     /// Returns each doubtful setting with the reason. [`Model::doubtful`] returns only the first.
     fn warnings(&self) -> Vec<(String, String)>;
 
-    fn custom_policies(&self) -> Vec<(Decision, &CustomPolicy)>;
-
     /// Returns the part that the nodes of `group` scale or deploy, if they are its autoscaler or controller.
     fn managed_by(&self, group: &str) -> Option<&str>;
 }
@@ -129,6 +129,11 @@ pub trait Parts {
 pub trait RoleWords {
     /// Returns each word for a role in `group`, or in any group, with the role that it means. A role's own name comes first.
     fn role_words(&self, group: Option<&str>) -> Vec<(&'static str, &'static str)>;
+}
+
+/// The hook `capabilities` of a model that keeps all its state in memory, and has no other capability.
+pub(crate) fn diskless<M>(_: &M) -> Capabilities<'_> {
+    Capabilities { is_diskless: true, ..Capabilities::default() }
 }
 
 /// Returns the capabilities of a model.

@@ -10,6 +10,7 @@ pub mod external;
 pub mod facts;
 pub mod file_system;
 pub mod hooks;
+pub mod ignored;
 mod knob;
 mod node_count;
 pub mod planning;
@@ -132,7 +133,7 @@ pub trait Model:
         None
     }
 
-    /// Returns whether a node stays down for the duration of a `Restart`. If not, Squall warns of such a duration. That
+    /// Returns whether a node stays down for the duration of a `Restart`. If not, Squall refuses such a duration. That
     /// holds for nodes with [`Node::CONNECTIONS`], which is the default, and for nodes that hand over in [`Node::on_stop`].
     fn has_planned_stops(&self) -> bool {
         <Self::Node as Node>::CONNECTIONS

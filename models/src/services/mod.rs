@@ -228,6 +228,8 @@ impl Service {
             clients: Some(self),
             infrastructure: Some(self),
             parts: Some(self),
+            ignores: Some(self),
+            is_diskless: self.is_diskless(),
             tracing: Some(self),
             exchanges: Some(self),
             roles: Some(self),

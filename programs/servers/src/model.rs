@@ -4,10 +4,11 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use models::interface::capabilities::{
-    Capabilities, ClientRules, FaultWarnings, LiveNodes, Probes, ReadinessProbe, TotalsProbe,
+    Capabilities, ClientRules, LiveNodes, Probes, ReadinessProbe, TotalsProbe,
 };
 use models::interface::external::{External, Unfinished};
 use models::interface::hooks::ModelHooks;
+use models::interface::ignored::{IgnoredSetting, Ignores};
 use models::interface::{Cluster, Delays, Knob, Model, NodeState, StateView};
 use programs::config::Program;
 use programs::consent;
@@ -102,12 +103,7 @@ impl Model for Servers {
     }
 
     fn doubtful(&self) -> Option<(&'static str, String)> {
-        let folders = self.groups.iter().filter_map(|group| Template::all_in(group.template.as_ref()?).ok());
-        let strays = folders.flatten().flat_map(|template| template.strays()).collect::<Vec<_>>().join(", ");
-        let strays = (!strays.is_empty())
-            .then(|| format!("these files of a template have no known prefix, so they never run: {strays}"));
-        let warnings = Vec::from_iter(strays.as_deref().into_iter().chain(supervisor::leak()));
-        (!warnings.is_empty()).then(|| ("groups", warnings.join("; ")))
+        supervisor::leak().map(|warning| ("groups", warning.into()))
     }
 
     fn has_planned_stops(&self) -> bool {
@@ -132,7 +128,7 @@ impl Servers {
     fn capabilities(&self) -> Capabilities<'_> {
         Capabilities {
             clients: Some(self),
-            faults: Some(self),
+            ignores: Some(self),
             external: Some(self),
             ..Capabilities::default()
         }
@@ -172,9 +168,23 @@ impl ClientRules for Servers {
     }
 }
 
-impl FaultWarnings for Servers {
-    fn warning(&self, _: &Cluster, fault: &Fault) -> Option<String> {
-        matches!(fault, Fault::Stale(_)).then(|| "Stale does not change a server's files".into())
+impl Ignores for Servers {
+    fn ignored_settings(&self) -> Vec<IgnoredSetting> {
+        let with_strays = self.groups.iter().enumerate().filter_map(|(index, group)| {
+            let templates = Template::all_in(group.template.as_ref()?).ok()?;
+            let strays = templates.iter().flat_map(Template::strays).collect::<Vec<_>>().join(", ");
+            let problem =
+                format!("these files of a template have no known prefix, so they never run: {strays}");
+            let step = "use a prefix such as `parallel_driver_`, or `helper_` for a file that is no command";
+            (!strays.is_empty())
+                .then(|| IgnoredSetting::new(format!("groups[{index}].template"), problem, step).kept())
+        });
+        with_strays.collect()
+    }
+
+    fn ignored_fault(&self, fault: &Fault) -> Option<(&'static str, &'static str)> {
+        matches!(fault, Fault::Stale(_))
+            .then_some(("Stale does not change a server's files", "use BitFlips or Truncate"))
     }
 }
 

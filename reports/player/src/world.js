@@ -28,6 +28,8 @@ export class World {
     [this.student, this.prediction] = [null, null];
     /** Changes in the order in which they were made: the list that each belongs to, and its line. */
     this.made = set.map((line) => ({ list: 'set', line }));
+    /** The world before any change by hand. The engine drops a setting without effect there, and refuses a new one. */
+    this.opened = this.parts();
   }
 
   get isEdited() {
@@ -50,6 +52,10 @@ export class World {
 
   /** The world as the engine takes it. */
   request() {
+    return { ...this.parts(), opened: this.opened };
+  }
+
+  parts() {
     const { text, seed } = this;
     const parts = Object.fromEntries([...this.homework, ...LISTS.map((list) => [list, this.lines(list)])]);
     return { name: this.file, text, original: this.isEdited ? this.original : null, seed, ...parts };
@@ -103,6 +109,7 @@ export class World {
     this.seed = seed ?? (student === null ? this.seed : null);
     [this.student, this.prediction] = [student, prediction];
     this.made = parts.filter(([list]) => LISTS.includes(list)).map(([list, line]) => ({ list, line }));
+    this.opened = this.parts();
   }
 }
 

@@ -59,10 +59,10 @@ test('the playground has the whole library, except real servers', async () => {
 });
 
 test('a link to the playground holds a scenario with its changes', async () => {
-  const link = `${site}playground.html#scenario=raft/forgotten-vote&set=cluster.nodes%3D3`;
+  const link = `${site}playground.html#scenario=raft/forgotten-vote&set=cluster.nodes%3D4`;
   const { page, end } = await openDebugger(link, {});
-  const { fingerprint } = JSON.parse(squall('run', 'raft/forgotten-vote', '--set', 'cluster.nodes=3', '--json'));
+  const { fingerprint } = JSON.parse(squall('run', 'raft/forgotten-vote', '--set', 'cluster.nodes=4', '--json'));
   await page.locator('#p-print', { hasText: `Fingerprint ${fingerprint}` }).waitFor({ state: 'attached', ...SLOW });
-  assert.equal(await page.locator('#p-states thead button').count(), 3);
+  assert.equal(await page.locator('#p-states thead button').count(), 4);
   await end();
 });

@@ -118,6 +118,6 @@ impl RunManifest {
         else {
             return Err(ScenarioError::Folder(format!("{RUN_MANIFEST} has no scenario {hash}")));
         };
-        ValidScenario::parse(&variant.name, text, &variant.set)
+        ValidScenario::stored(&variant.name, text, &variant.set)
     }
 }

@@ -136,7 +136,7 @@ impl Capsule {
         };
         let scenario = check(inner)?;
         let mut loaded =
-            ValidScenario { seed: Some(seed), is_capsule: true, ..ValidScenario::of(&name, scenario) };
+            ValidScenario { seed: Some(seed), is_capsule: true, ..ValidScenario::of_stored(&name, scenario) };
         let present = binaries_of(&loaded.scenario, &Vec::from_iter(binaries.keys().map(String::as_str)));
         loaded.has_changed_programs =
             binaries.is_empty() && !present.is_empty() && has_other_programs(&squall);

@@ -8,6 +8,7 @@ pub mod error;
 pub mod escape;
 pub mod header_comment;
 pub mod homework;
+pub mod ignored;
 pub mod input;
 pub mod library;
 pub mod limits;

@@ -5,7 +5,10 @@
 
 use std::borrow::Cow;
 
-use crate::syntax::{ParseError, SourceSpan};
+use sim_core::faults::PlannedFault;
+
+use crate::syntax::write::tree;
+use crate::syntax::{ParseError, SourceSpan, read_node};
 
 /// A named fault plan.
 #[derive(Clone, Copy, Debug)]
@@ -219,6 +222,13 @@ pub(crate) fn unknown(line: &str) -> Option<ParseError> {
 fn split_override(line: &str) -> Option<(&str, &str)> {
     let (path, name) = line.split_once('=')?;
     matches!(path.trim(), "faults" | "faults+").then(|| (path.trim(), name.trim()))
+}
+
+/// Returns whether a fault is a line of a preset.
+pub(super) fn has(line: &PlannedFault) -> bool {
+    let line = PlannedFault { id: None, ..line.clone() };
+    let faults = |preset: &Preset| read_node::<Vec<PlannedFault>>(&tree(&format!("[{}]", preset.lines))?);
+    PRESETS.iter().filter_map(faults).any(|faults| faults.contains(&line))
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ use sim_core::{Ratio, Routing};
 use crate::format::arrivals::{Arrivals, Layout, has_many_times, serialize_apart};
 use crate::format::error::ScenarioError;
 use crate::format::header_comment::Header;
+use crate::format::ignored::{self, Dropped};
 use crate::format::library::comment_of;
 use crate::format::schema::{CheckSpec, Expect, FILE_SHAPE, LimitsSpec, Scenario};
 use crate::format::teaching::{self, scenario_document, with_teaching_of};
@@ -27,7 +28,7 @@ pub struct ValidScenario {
     pub scenario: Scenario,
     /// Hash of the scenario's contents. Ignores comments, whitespace and whether defaults are written out.
     pub hash: String,
-    /// One-line notes for the user: how referenced files were interpreted, and which settings have no effect.
+    /// One-line notes for the user: how referenced files were interpreted, and which settings were dropped.
     pub notes: Vec<String>,
     /// True if overrides change the scenario's behavior without setting `expect`. A violation that the file expects is
     /// then optional.
@@ -36,6 +37,10 @@ pub struct ValidScenario {
     pub seed: Option<u64>,
     /// The settings that are probably mistakes. Each is among the `notes`, and is a caveat of every run.
     pub warnings: Vec<Warning>,
+    /// The settings that would have had no effect. Each is among the `notes`. `text` and `hash` still cover them.
+    pub dropped: Vec<Dropped>,
+    /// The file's own text, if `text` differs from it. Positions in errors refer to it.
+    pub original: Option<String>,
     /// The short names in the user's overrides, each with the full path that `overrides` has in its place.
     pub short_names: Vec<(String, String)>,
     /// Whether the scenario is from a capsule, and not from a link or a file that has a seed.
@@ -60,22 +65,40 @@ impl ValidScenario {
     /// messages.
     ///
     /// # Errors
-    /// Describes the syntax or validation error and its location.
+    /// Describes the syntax or validation error and its location. A setting that would have no effect is an error.
     pub fn parse(name: &str, text: &str, overrides: &[String]) -> Result<ValidScenario, ScenarioError> {
+        let loaded = ValidScenario::stored(name, text, overrides)?;
+        ignored::refuse_new(&loaded, None)?;
+        Ok(loaded)
+    }
+
+    /// Like `parse`, for stored data. A setting that would have no effect is dropped, with a note.
+    pub fn stored(name: &str, text: &str, overrides: &[String]) -> Result<ValidScenario, ScenarioError> {
         let arrivals = Arrivals::read_all(name, text)?;
         let loaded = ValidScenario::build(name, text, &arrivals, overrides)?;
         teaching::validate(name, text, overrides, &|set| Ok(read_any(name, text, &arrivals, set)?))?;
         Ok(loaded)
     }
 
-    /// Like `parse`, for the `text` of a loaded scenario. Reads no files, and does not validate captions or a puzzle.
+    /// Like `stored`, for the `text` of a loaded scenario. Reads no files, and does not validate captions or a puzzle.
     pub fn embedded(name: &str, text: &str, overrides: &[String]) -> Result<ValidScenario, ScenarioError> {
         ValidScenario::build(name, text, &[], overrides)
     }
 
-    /// Loads the scenario again with more overrides.
+    /// Loads the scenario again with more overrides, which are new input.
     pub fn with(&self, overrides: &[String]) -> Result<ValidScenario, ScenarioError> {
+        self.with_stored(overrides)?.as_change_of(self)
+    }
+
+    /// Like `with`, for overrides from stored data.
+    pub(crate) fn with_stored(&self, overrides: &[String]) -> Result<ValidScenario, ScenarioError> {
         ValidScenario::embedded(&self.name, &self.text, &[&self.overrides, overrides].concat())
+    }
+
+    /// Refuses a setting without effect that `stored` did not have.
+    pub(crate) fn as_change_of(self, stored: &ValidScenario) -> Result<ValidScenario, ScenarioError> {
+        ignored::refuse_new(&self, Some(stored))?;
+        Ok(self)
     }
 
     fn build(
@@ -85,7 +108,8 @@ impl ValidScenario {
         overrides: &[String],
     ) -> Result<ValidScenario, ScenarioError> {
         let mut scenario = read_any(name, text, arrivals, overrides)?;
-        let hash = scenario.hash();
+        ignored::replace_default_link(&mut scenario, overrides);
+        let (hash, original) = (scenario.hash(), text);
         let states = |line: &String| line.trim_start().starts_with("expect");
         let written = (!overrides.is_empty()).then(|| read(name, text, arrivals, &[]).ok());
         let keeps_checks = !overrides.iter().any(|line| line.starts_with("checks="));
@@ -115,10 +139,12 @@ impl ValidScenario {
         };
         let end = scenario.run.duration;
         let understood = arrivals.iter().map(|arrivals| arrivals.note(end));
+        let dropped = ignored::drop_all(&mut scenario);
         let warnings = warnings::of(&scenario);
-        let doubts = warnings.iter().map(Warning::to_string).chain(warnings::ignored_durations(&scenario));
+        let doubts = dropped.iter().map(Dropped::note).chain(warnings.iter().map(Warning::to_string));
         Ok(ValidScenario {
             name: name.to_string(),
+            original: (text != original).then(|| original.into()),
             text,
             overrides: overrides.to_vec(),
             hash,
@@ -127,6 +153,7 @@ impl ValidScenario {
             changed,
             seed: None,
             warnings,
+            dropped,
             short_names: Vec::new(),
             is_capsule: false,
             has_changed_programs: false,
@@ -135,10 +162,19 @@ impl ValidScenario {
 }
 
 impl ValidScenario {
-    /// Wraps a generated scenario, which must already be valid.
-    pub fn of(name: &str, scenario: Scenario) -> ValidScenario {
+    /// Wraps a generated scenario, which must already be valid. Leaves out the settings that have no effect.
+    pub fn of(name: &str, mut scenario: Scenario) -> ValidScenario {
+        ignored::tidy(&mut scenario);
         let (text, hash) = (scenario.to_short_text(), scenario.hash());
         ValidScenario { name: name.to_string(), text, hash, ..ValidScenario::bare(scenario) }
+    }
+
+    /// Wraps the valid scenario of a capsule, as `stored` does with a text.
+    pub(super) fn of_stored(name: &str, mut scenario: Scenario) -> ValidScenario {
+        let (name, text, hash) = (name.to_string(), scenario.to_short_text(), scenario.hash());
+        let dropped = ignored::drop_all(&mut scenario);
+        let notes = dropped.iter().map(Dropped::note).collect();
+        ValidScenario { name, text, hash, notes, dropped, ..ValidScenario::bare(scenario) }
     }
 
     /// Returns the description for a report, followed by the model's caveat.
@@ -165,6 +201,8 @@ impl ValidScenario {
             changed: false,
             seed: None,
             warnings: Vec::new(),
+            dropped: Vec::new(),
+            original: None,
             short_names: Vec::new(),
             is_capsule: false,
             has_changed_programs: false,

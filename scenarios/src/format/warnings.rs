@@ -1,13 +1,12 @@
-//! Finds valid settings that are probably mistakes, because they have no effect or defeat the model's purpose.
+//! Finds valid settings that are probably mistakes, or that reach beyond what a model covers.
 
-use std::collections::BTreeSet;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use sim_core::faults::Fault;
 use sim_core::{LinkConfig, Ratio, Target};
 
-use crate::format::schema::{NetworkSpec, Scenario, plain_link};
+use crate::format::schema::{NetworkSpec, Scenario};
 use crate::format::unsupported_calls::unsupported;
 
 pub(crate) const BOOTS_AT_ONCE: &str =
@@ -17,6 +16,7 @@ pub(crate) const BOOTS_AT_ONCE: &str =
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "problem", rename_all = "snake_case")]
 pub enum Warning {
+    /// Only the run logs of earlier releases have this.
     LinkBesideTopology,
     Doubtful {
         setting: String,
@@ -40,10 +40,6 @@ pub enum Warning {
 
 pub fn of(scenario: &Scenario) -> Vec<Warning> {
     let mut found = Vec::new();
-    let network = &scenario.network;
-    if network.topology.is_some() && ![plain_link(), NetworkSpec::usual().link].contains(&network.link) {
-        found.push(Warning::LinkBesideTopology);
-    }
     let model = scenario.model.get();
     let of_model = match model.capabilities().parts {
         Some(parts) => parts.warnings(),
@@ -57,17 +53,11 @@ pub fn of(scenario: &Scenario) -> Vec<Warning> {
         found.push(Warning::WallClock { reason: reason.to_string() });
     }
     let cluster = scenario.cluster.machines();
-    let nodes = scenario.cluster.nodes;
     for (index, line) in scenario.faults.iter().enumerate() {
-        if line.min_running >= nodes && line.min_running > 0 {
-            let reason = format!("{} of {nodes} nodes: the fault can never be injected", line.min_running);
-            found.push(Warning::Doubtful { setting: format!("faults[{index}].min_running"), reason });
-        }
         if let Some(reason) = model.doubtful_fault(&cluster, &line.fault) {
             found.push(Warning::Doubtful { setting: format!("faults[{index}].fault"), reason });
         }
     }
-    found.extend(unread_params(scenario));
     found.extend(unsupported(scenario).into_iter().map(|message| Warning::UnsupportedOperations { message }));
     found
 }
@@ -105,26 +95,6 @@ fn may_hit(target: &Target, group: &str) -> bool {
             .any(|number| number.parse::<u32>().is_ok()),
         _ => true,
     }
-}
-
-/// Returns a note for each restart with a needless duration. Only a run that injects it has the caveat.
-pub(super) fn ignored_durations(scenario: &Scenario) -> impl Iterator<Item = String> {
-    let ignored = scenario.faults.iter().enumerate().filter(|(_, line)| scenario.ignores_duration(line));
-    ignored.map(|(index, _)| format!("faults[{index}].duration has no effect, because {BOOTS_AT_ONCE}"))
-}
-
-/// Finds the parameters that their policies ignore. An override with a typo adds one.
-fn unread_params(scenario: &Scenario) -> impl Iterator<Item = Warning> {
-    let layers = scenario.clients.iter().flat_map(|client| &client.policies);
-    let parts = scenario.model.get().capabilities().parts;
-    let of_model = parts.into_iter().flat_map(|parts| parts.custom_policies());
-    let policies = layers.filter_map(|layer| layer.custom_policy()).chain(of_model);
-    let names = BTreeSet::from_iter(policies.flat_map(|(decision, policy)| policy.unread_params(decision)));
-    names.into_iter().map(|(name, meant)| {
-        let advice = meant.map_or(String::new(), |meant| format!("; did you mean \"{meant}\"?"));
-        let reason = format!("no line of its policy reads it{advice}");
-        Warning::Doubtful { setting: format!("params.{name}"), reason }
-    })
 }
 
 impl fmt::Display for Warning {

@@ -14,14 +14,15 @@ pub fn with_latency(scenario: &Scenario, factor: f64) -> Scenario {
     scenario
 }
 
-/// Returns the scenario with `change` applied to its default link and to the links of its topology.
+/// Returns the scenario with `change` applied to its link, or to the links of its topology.
 pub fn with_links(scenario: &Scenario, mut change: impl FnMut(&mut LinkConfig)) -> Scenario {
     let mut scenario = scenario.clone();
-    change(&mut scenario.network.link);
     if let Some(topology) = &mut scenario.network.topology {
         change(&mut topology.within_zone);
         change(&mut topology.between_regions);
         topology.within_region.iter_mut().for_each(change);
+    } else {
+        change(&mut scenario.network.link);
     }
     scenario
 }

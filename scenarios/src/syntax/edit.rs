@@ -101,6 +101,19 @@ impl Node {
         }
     }
 
+    /// Removes the field, the entry or the item whose value has this span, at any depth.
+    pub(super) fn remove_part(&mut self, span: SourceSpan) {
+        match &mut self.kind {
+            Kind::List(items) => items.retain(|item| item.span != span),
+            Kind::Record(_, fields) => fields.retain(|(_, value)| value.span != span),
+            Kind::Map(entries) => entries.retain(|(_, value)| value.span != span),
+            _ => {}
+        }
+        children_mut(self)
+            .filter(|child| child.span.contains(span))
+            .for_each(|child| child.remove_part(span));
+    }
+
     /// Removes a record's field, and returns its value.
     pub(crate) fn take(&mut self, field: &str) -> Option<Node> {
         self.unwrapped().field(field)?;

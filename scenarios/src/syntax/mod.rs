@@ -255,6 +255,14 @@ impl Document {
         self.sources[span.source as usize].text.get(span.start..span.end)
     }
 
+    /// Removes the field, the entry or the item at `path`, if it exists.
+    pub(crate) fn remove(&mut self, path: &str) {
+        let node = path::parse(path).ok().and_then(|path| path.iter().try_fold(&self.root, locate::step));
+        if let Some(span) = node.map(|node| node.span) {
+            self.root.remove_part(span);
+        }
+    }
+
     /// Returns the comment at the top of the file, without its markers.
     pub fn opening_comment(&self) -> String {
         let Source { label, text } = &self.sources[0];

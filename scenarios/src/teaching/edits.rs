@@ -25,7 +25,8 @@ impl Edits {
         let lists: Vec<_> = overrides.clone().map(|line| appended_list(&written.scenario, line)).collect();
         let settings = overrides.zip(&lists).filter(|(_, list)| list.is_none());
         let settings: Vec<String> = settings.map(|(line, _)| line.clone()).collect();
-        let base = if settings.is_empty() { Some(written.clone()) } else { written.with(&settings).ok() };
+        let base =
+            if settings.is_empty() { Some(written.clone()) } else { written.with_stored(&settings).ok() };
         let base = base.filter(|base| extends(&loaded.scenario, &base.scenario));
         let additions = base.as_ref().map(|base| additions(&base.scenario, &loaded.scenario));
         Edits { settings, base, additions: additions.unwrap_or_default(), lists }

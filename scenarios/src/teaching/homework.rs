@@ -125,8 +125,11 @@ impl Referee {
     /// `other` has no solution, or one of its moves is invalid here.
     pub fn with_solution_of(&self, other: &Referee) -> Result<ValidScenario, String> {
         let solution = other.puzzle.solution.clone().ok_or("`variants` has no `solution`")?;
-        let loaded =
-            if solution.set.is_empty() { Ok(self.written.clone()) } else { self.written.with(&solution.set) };
+        let loaded = if solution.set.is_empty() {
+            Ok(self.written.clone())
+        } else {
+            self.written.with_stored(&solution.set)
+        };
         let moves = World {
             faults: solution.faults,
             changes: solution.changes,

@@ -158,8 +158,9 @@ impl Link {
     ) -> Result<ValidScenario, ScenarioError> {
         let (name, text) = self.source(page).map_err(ScenarioError::Comparison)?;
         let Link { seed, set, faults, changes, requests, student, .. } = self.clone();
-        let set = [set.as_slice(), overrides].concat();
-        let world = World { name, text, set, faults, changes, requests, seed, student, ..World::default() };
+        let opened = World { name, text, set, faults, changes, requests, seed, student, ..World::default() };
+        let set = [opened.set.as_slice(), overrides].concat();
+        let world = World { set, opened: Some(Box::new(opened.clone())), ..opened };
         let note = if self.is_received { DAMAGED } else { "" };
         let (loaded, seed) = world.load().map_err(|why| ScenarioError::Comparison(format!("{why}{note}")))?;
         if loaded.scenario.model.external().is_some() {

@@ -5,6 +5,7 @@ use serde::Deserialize;
 use crate::format::arrivals::refuse_files;
 use crate::format::capsule::Capsule;
 use crate::format::error::ScenarioError;
+use crate::format::ignored::refuse_new;
 use crate::format::schema::teaching::Teaching;
 use crate::format::validated::ValidScenario;
 use crate::runner::probe::with_requests;
@@ -45,6 +46,10 @@ pub struct World {
     /// The chosen answer to the puzzle's question.
     #[serde(default)]
     pub prediction: Option<String>,
+    /// The world that the page or the link began with. It is stored data, so a setting without effect is dropped there,
+    /// and refused in the rest. Default: none, so everything is new.
+    #[serde(default)]
+    pub opened: Option<Box<World>>,
 }
 
 impl World {
@@ -53,13 +58,33 @@ impl World {
     /// # Errors
     /// Describes the first invalid part.
     pub fn load(&self) -> Result<(ValidScenario, u64), Refusal> {
+        let (loaded, seed) = self.load_stored()?;
+        if !loaded.dropped.is_empty() || refuse_new(&loaded, None).is_err() {
+            let stored = self.stored_part().and_then(|world| world.load_stored().ok());
+            refuse_new(&loaded, stored.as_ref().map(|(stored, _)| stored))
+                .map_err(|error| Refusal::of(&error.into(), &self.text))?;
+        }
+        Ok((loaded, seed))
+    }
+
+    /// Returns the world that was opened, or a capsule that the viewer has pasted since.
+    fn stored_part(&self) -> Option<World> {
+        let opened = self.opened.as_deref();
+        if Capsule::is_capsule(&self.text) && opened.is_none_or(|opened| opened.text != self.text) {
+            return Some(World { name: self.name.clone(), text: self.text.clone(), ..World::default() });
+        }
+        opened.cloned()
+    }
+
+    /// Like `load`, if all parts are stored data.
+    fn load_stored(&self) -> Result<(ValidScenario, u64), Refusal> {
         let wrong = |why: ScenarioError| Refusal::of(&why, &self.text);
         let held = Capsule::is_capsule(&self.text).then(|| Capsule::parse(&self.text, PASTED));
         let held = held.transpose().map_err(wrong)?;
         let text = held.as_ref().map_or(&self.text, |capsule| &capsule.loaded.text);
         refuse_files(&self.name, text).map_err(wrong)?;
         let set = [self.variant(), self.set.clone()].concat();
-        let loaded = self.with_moves(ValidScenario::parse(&self.name, text, &set).map_err(wrong)?)?;
+        let loaded = self.with_moves(ValidScenario::stored(&self.name, text, &set).map_err(wrong)?)?;
         let seed = match &self.seed {
             Some(seed) => seed
                 .trim()
@@ -83,7 +108,7 @@ impl World {
         let mut lines = appended("faults", loaded.scenario.faults.len(), &self.faults);
         lines.extend(appended("changes", loaded.scenario.interventions.len(), &self.changes));
         if !lines.is_empty() {
-            loaded = loaded.with(&lines).map_err(wrong)?;
+            loaded = loaded.with_stored(&lines).map_err(wrong)?;
         }
         Ok(loaded)
     }

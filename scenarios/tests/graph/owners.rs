@@ -40,13 +40,10 @@ fn policies_of_single_calls_stay_apart_unless_they_share_a_name() {
     assert_near(served(&[&single[0], &single[1], "web->api.shared.limiter=quota"]), 205.0, 5.0);
     assert_near(served(&[&format!("web->api=[{BUCKET}]"), &single[0]]), 410.0, 12.0);
     let differs =
-        outcome(GRAPH, &[&single[0], &single[1].replace("20/s", "30/s"), "web->api.shared.limiter=quota"]);
-    assert!(
-        differs
-            .caveats
-            .iter()
-            .any(|caveat| caveat.to_string().contains("different settings for the limiter"))
-    );
+        [single[0].clone(), single[1].replace("20/s", "30/s"), "web->api.shared.limiter=quota".into()];
+    let error = scenarios::format::validated::ValidScenario::parse("a.yaml", GRAPH, &differs)
+        .expect_err("two limiters");
+    assert!(error.to_string().contains("different settings for the limiter"), "{error}");
 }
 
 #[test]

@@ -68,8 +68,8 @@ fn an_override_of_the_short_form_equals_that_of_the_long_form() {
         (&["model.services.api.instances=3"], &["model.services.api.instances=3", "cluster.nodes=5"]),
         // The second override addresses a field of an omitted default.
         (
-            &["load.api=9/s", "cluster.disk.sync.Fixed=1ms"],
-            &["clients[0].load.rate=9/s", "cluster.disk=(sync: 1ms)"],
+            &["load.api=9/s", "cluster.processor.message.Fixed=1ms"],
+            &["clients[0].load.rate=9/s", "cluster.processor=(message: 1ms)"],
         ),
         // A route inherits the policies of the call to its service.
         (&[&first], &[&first, &second]),

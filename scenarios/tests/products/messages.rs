@@ -34,7 +34,6 @@ fn a_model_warns_of_a_fault_that_it_treats_unlike_a_product() {
         let fault = format!(r#"(when: At("5s"), target: One, fault: {fault}, duration: "2s")"#);
         load(model, &fault, &[]).expect(model).notes.concat()
     };
-    assert!(warnings("Raft()", "Restart").contains("faults[0].duration has no effect"));
     assert!(warnings("Replication(commit: Synchronous())", "Crash(KeepAll)").contains("model: Patroni("));
     assert_eq!(warnings("Etcd()", "Restart") + &warnings("Replication()", "Crash(KeepAll)"), "");
 }

@@ -12,7 +12,7 @@ const CLUSTER: &str = r#"(
     clients: [(count: 1, load: Closed(think: "100ms"), workload: (operations: [(Write, 1)], keys: 1000),
         retry: (timeout: "200ms", attempts: 1), failures: (late_replies: Discard))],
     faults: [(when: At("2s"), target: Nodes(["n0"]), fault: Crash(KeepAll), duration: "20s")],
-    run: (duration: "8s", drain: "1s"), checks: [Available("0%")],
+    run: (duration: "8s", drain: "1s"),
 )"#;
 
 const ISOLATE: &str = "faults[0].fault=Partition(shape:Isolate)";
@@ -131,7 +131,7 @@ fn the_sentinels_of_replication_have_none_of_patronis_rules() {
         network: (link: (latency: "1ms")),
         clients: [(count: 1, load: Closed(think: "100ms"), workload: (operations: [(Write, 1)], keys: 1000), start: "1s")],
         faults: [(when: At("3s"), target: Role("primary"), fault: Crash(KeepAll), duration: "4s")],
-        run: (duration: "8s"), checks: [Available("0%")],
+        run: (duration: "8s"),
     )"#;
     assert!((1800.0..3500.0).contains(&outcome(text, &[]).metrics["outage_ms_longest"]));
     let lost = outcome(text, &[ISOLATE, "run.duration=19s"]).metrics["lost_writes"];

@@ -155,6 +155,7 @@ pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
     let (stop, waiting) = (on_ctrl_c()?, signals::waiting());
     let mut budget = Budget::start(args, args.exhaustive.is_none().then_some(args.runs()));
     let mut regressions = Regressions::of_scenario(&loaded)?;
+    crate::input::notes::print_dropped(regressions.iter().flat_map(Regressions::scenarios));
     let Review { failing, undecided, .. } = regressions
         .as_mut()
         .map(|regressions| rerun_regressions(regressions, &loaded, stop, &budget))

@@ -98,6 +98,7 @@ pub fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     let observation = Observation::of(input, args.sampling.share(), &choice)?;
     let folder = folder::open(args.out.as_deref(), Contents::Study("validate.json"))?;
     crate::cli::notes::short_names([&loaded]);
+    crate::input::notes::print_dropped([&loaded]);
     let recorded = observation.load.as_ref().filter(|_| !args.keep_load);
     let is_replaced = |line: &&String| {
         ["load", "clients", "run.duration"].iter().any(|field| line.trim_start().starts_with(field))

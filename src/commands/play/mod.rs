@@ -114,7 +114,7 @@ pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
     // The page applies a link itself, so that it lists the link's changes and can undo them.
     match Link::of_argument(&args.scenario.scenario) {
         Some(mut link) if args.scenario.set.is_empty() && args.seed.is_none() => {
-            let written = ValidScenario::parse(&loaded.name, &loaded.text, &[])?;
+            let written = ValidScenario::stored(&loaded.name, &loaded.text, &[])?;
             link.moment = at(args);
             serve_run(args, &written, seed, &link.fragment())
         }

@@ -12,7 +12,7 @@ use bugs::verify::{VerifyResult, repeat};
 use clap::{Args, ValueHint};
 use scenarios::campaigns::Campaign;
 use scenarios::campaigns::folder::Folder;
-use scenarios::campaigns::manifest::RUN_MANIFEST;
+use scenarios::campaigns::manifest::{RUN_MANIFEST, RunManifest};
 use scenarios::format::capsule::{CAPSULE, Capsule};
 use scenarios::format::limits::CHECK;
 use scenarios::runner::Outcome;
@@ -94,6 +94,7 @@ pub fn replay(args: &ReplayArgs) -> Result<ExitCode, CliError> {
     };
     let seed = args.seed.unwrap_or(capsule.seed);
     say!("squall: {} with seed {seed}", capsule.loaded.name);
+    crate::input::notes::print_dropped([&capsule.loaded]);
     crate::cli::determinism_guard::warn_of_binaries(&capsule.loaded);
     capsule.loaded.scenario.model.caveat().inspect(|caveat| say!("squall: {caveat}"));
     if let Some(line) = args.why {
@@ -230,6 +231,7 @@ fn verify_folder(args: &ReplayArgs, dir: &Path) -> Result<u8, CliError> {
     let mut campaign = Campaign::new(0, &meter, stopping);
     let found = meter.follow(|| dev_build::with_hint(|| repeat(&Folder::to_read(dir), &mut campaign)));
     let (found, remeasured) = found?;
+    crate::cli::notes::dropped_in(&RunManifest::read(&Folder::to_read(dir))?);
     if let Some(first) = remeasured.first() {
         let (count, build) = (remeasured.len(), first.build.as_deref().unwrap_or_default());
         say!("squall: {count} runs have the stored events, but squall {build} measured them differently");
@@ -272,7 +274,9 @@ fn summary(found: &VerifyResult) -> String {
 /// Loads a single run as a capsule, from a run folder, a capsule file or a scenario.
 pub fn load_run(scenario: &str, set: &[String]) -> Result<Capsule, CliError> {
     let dir = Path::new(scenario);
-    if dir.is_dir() { stored_run(dir, set) } else { open(scenario, set) }
+    let capsule = if dir.is_dir() { stored_run(dir, set) } else { open(scenario, set) }?;
+    crate::input::notes::print_dropped([&capsule.loaded]);
+    Ok(capsule)
 }
 
 /// Loads a capsule file, or wraps a scenario in a capsule.

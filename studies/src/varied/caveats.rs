@@ -35,14 +35,11 @@ pub fn of_study(candidates: &[Candidate], metrics: &[String], runs: &RunTable) -
             && shared.all(|seed| result(*seed, a).is_some() && result(*seed, a) == result(*seed, b))
     };
     let are_all_identical = (1..candidates.len()).all(|other| are_identical(0, other));
-    let ignores_link =
-        candidates.iter().any(|own| own.loaded.warnings.contains(&Warning::LinkBesideTopology));
     for setting in &settings {
         let pairs = pairs_that_differ_in(setting, &settings, candidates);
         let is_idle =
             are_all_identical || !pairs.is_empty() && pairs.iter().all(|(a, b)| are_identical(*a, *b));
         let warning = match is_idle {
-            true if ignores_link && setting.path.starts_with("network.link") => None,
             true => Some(Warning::WithoutEffect { setting: setting.path.clone() }),
             false => loses_randomness(setting, candidates)
                 .then(|| Warning::NotRandom { setting: setting.path.clone() }),

@@ -209,7 +209,7 @@ fn mistakes_in_the_settings_name_their_remedy() {
         project.says("run file.ron", &[set], 2, &[text]);
     }
     project.write("main/paralel_driver_b", "true");
-    project.says("run file.ron", &[], 0, &["never run: paralel_driver_b"]);
+    project.says("run file.ron", &[], 2, &["never run: paralel_driver_b"]);
     fs::rename(project.0.join(DRIVER), project.0.join("main/finally_a")).expect("a file");
     project.says("run file.ron", &[], 2, &["needs a driver"]);
 }

@@ -87,7 +87,7 @@ fn long_labels_keep_the_part_that_differs() {
 fn the_charts_of_studies_fit_a_slide() {
     for line in [
         "explore raft/leader-crash --seeds 2",
-        "compare raft/leader-crash --vary nodes=3,5,7 --seeds 2",
+        "compare raft/leader-crash --set min_running=2 --vary nodes=3,5,7 --seeds 2",
         "sweep gossip/ten-vs-thousand --vary nodes=10,20 --vary fanout=1..8:8 --metric rounds_last,messages --seeds 2",
     ] {
         let dir = folder("experiments/slides");

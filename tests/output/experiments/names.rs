@@ -2,7 +2,7 @@
 
 use scenarios::resolve::load;
 
-use super::{document, read, run, text, text_in};
+use super::{document, run, text};
 use crate::common::{code, err, folder, out};
 
 #[test]
@@ -57,17 +57,17 @@ fn a_study_says_if_a_setting_is_idle_or_loses_its_randomness() {
 }
 
 #[test]
-fn a_change_that_is_ignored_is_no_evidence() {
+fn a_change_that_would_be_ignored_is_refused() {
     let dir = folder("experiments/ignored");
     let scenario = "model: {Raft: {}}\ncluster: {nodes: 3}\nrun: {duration: 2s}\n\
         network: {topology: {regions: {eu: [], us: []}, within_zone: {latency: 1ms}, rtt: [[eu, us, 40ms]]}}\n";
     std::fs::write(dir.join("s.yaml"), scenario).unwrap();
-    let printed = text_in(
-        &dir,
-        "compare s.yaml --change network.link.loss=100% --gate messages<=+1% --seeds 6 --markdown r.md",
-    );
-    for result in [printed, read(&dir, "r.md")] {
-        assert!(result.contains("has no effect beside") && !result.contains("No regression"), "{result}");
+    let file = dir.join("s.yaml").display().to_string();
+    for option in ["--change", "--vary"] {
+        let change = if option == "--vary" { "network.link.loss=0%,60%" } else { "network.link.loss=60%" };
+        let output = crate::common::squall(&["compare", &file, option, change, "--seeds", "6"]);
+        let message = crate::common::err(&output);
+        assert!(crate::common::code(&output) == 2 && message.contains("has no effect beside"), "{message}");
     }
 }
 

@@ -173,7 +173,7 @@ fn an_error_that_an_override_has_repaired_hides_no_other() {
 }
 
 #[test]
-fn a_parameter_that_nothing_reads_is_a_caveat() {
+fn a_parameter_that_nothing_reads_is_refused() {
     let of_clients = r#"clients=[(count: 1, load: Open(rate: "5/s"), workload: (operations: [(Read, 1)], keys: 1),
         policies: [RetryBy(params: {"k1": 2, "k2": 3}, decide: ["retry = attempt < k1"]), Timeout(1s)])]"#;
     let policy = |output| format!("{{params: {{k1: 1, k2: 2}}, decide: [{output} = k1]}}");
@@ -182,8 +182,10 @@ fn a_parameter_that_nothing_reads_is_a_caveat() {
         graph(&format!("balance_by: {}", policy("score")), API, "9/s"),
         graph("", &format!("{API}, admit_by: {}", policy("admit")), "9/s"),
     ] {
-        let said = sim.run(1).unwrap().caveats().concat();
-        assert!(said.contains(r#"params.k2: no line of its policy reads it; did you mean "k1"?"#), "{said}");
-        assert!(!said.contains("params.k1"), "{said}");
+        let said = sim.run(1).unwrap_err().to_string();
+        assert!(
+            said.contains("no line of the policy reads the parameter `k2`; did you mean `k1`?"),
+            "{said}"
+        );
     }
 }

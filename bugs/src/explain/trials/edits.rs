@@ -101,7 +101,7 @@ impl Edit<'_> {
             Edit::LaterClients => Pair::new(base, Time::ZERO, delay_clients),
             Edit::FileSystem(_, setting) => {
                 let other =
-                    ValidScenario::parse("a trial", runner.base_text(), std::slice::from_ref(setting))
+                    ValidScenario::embedded("a trial", runner.base_text(), std::slice::from_ref(setting))
                         .ok()?
                         .scenario;
                 let changed = Scenario { model: other.model, runtime: other.runtime, ..base.clone() };

@@ -5,7 +5,6 @@ use std::ops::Range;
 
 use scenarios::format::schema::Scenario;
 use scenarios::format::validated::ValidScenario;
-use scenarios::format::warnings;
 use scenarios::syntax::{Document, Kind, Node};
 use sim_core::Describe;
 use sim_core::records::Record;
@@ -54,9 +53,11 @@ impl SettingEdit {
         let base = &runner.base;
         let mut text = runner.base_text().to_string();
         text.replace_range(self.range.clone(), &self.text);
-        let changed = ValidScenario::parse("a trial", &text, &[]).ok()?;
-        // A new warning means that the change does more than it says, such as ending the sharing of a policy.
-        if changed.warnings.len() > warnings::of(base).len() {
+        let changed = ValidScenario::embedded("a trial", &text, &[]).ok()?;
+        // A new note means that the change does more than it says, such as ending the sharing of a policy.
+        let notes =
+            || ValidScenario::embedded("a trial", runner.base_text(), &[]).map_or(0, |own| own.notes.len());
+        if !changed.notes.is_empty() && changed.notes.len() > notes() {
             return None;
         }
         Some(Scenario { model: changed.scenario.model, ..base.clone() })

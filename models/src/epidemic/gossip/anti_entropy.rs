@@ -20,7 +20,7 @@ use sim_core::{
 
 use crate::epidemic::gossip::rumor::Exchange;
 use crate::epidemic::gossip::{merkle, random_peer};
-use crate::interface::capabilities::Probes;
+use crate::interface::capabilities::{Probes, diskless};
 use crate::interface::facts::Digest;
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
@@ -355,7 +355,8 @@ impl Model for AntiEntropy {
 
     const WORDS: Option<Vocabulary> =
         Some(Vocabulary { roles: &[], marks: &["applied"], messages: &["hashes", "rows"] });
-    const HOOKS: ModelHooks<Self> = ModelHooks { probes: Self::probes, ..built_in_hooks!(AntiEntropy) };
+    const HOOKS: ModelHooks<Self> =
+        ModelHooks { probes: Self::probes, capabilities: diskless, ..built_in_hooks!(AntiEntropy) };
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         let fail = |path: &str, reason: &str| Err(ConfigError::new(path, reason));

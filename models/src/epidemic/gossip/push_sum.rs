@@ -12,7 +12,7 @@ use sim_core::records::progress::{Gap, Topic};
 use sim_core::{Call, ConfigError, Context, Describe, Node, NodeGroup, Peer, SimDuration};
 
 use crate::epidemic::gossip::random_peer;
-use crate::interface::capabilities::Probes;
+use crate::interface::capabilities::{Probes, diskless};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
 use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
@@ -140,7 +140,8 @@ impl Model for PushSum {
 
     const WORDS: Option<Vocabulary> =
         Some(Vocabulary { roles: &[], marks: &["settled", "unsettled"], messages: &["half"] });
-    const HOOKS: ModelHooks<Self> = ModelHooks { probes: Self::probes, ..built_in_hooks!(PushSum) };
+    const HOOKS: ModelHooks<Self> =
+        ModelHooks { probes: Self::probes, capabilities: diskless, ..built_in_hooks!(PushSum) };
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         if cluster.nodes < 2 {

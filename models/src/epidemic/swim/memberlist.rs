@@ -12,7 +12,7 @@ use sim_core::{Call, ConfigError, Describe, NodeGroup, Peer, SimDuration, Termin
 use crate::epidemic::swim::config::{Choice, Gossip, Lifeguard, Phases, Suspicion, Swim};
 use crate::epidemic::swim::formulas;
 use crate::epidemic::swim::node::{NodeConfig, SwimNode};
-use crate::interface::capabilities::Probes;
+use crate::interface::capabilities::{Probes, diskless};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
 use crate::interface::{Cluster, Model, NodeState, Replicas, StateView, Vocabulary};
@@ -121,7 +121,8 @@ impl Model for Memberlist {
         "SWIM membership as HashiCorp's memberlist has it, with its names and defaults";
 
     const WORDS: Option<Vocabulary> = Swim::WORDS;
-    const HOOKS: ModelHooks<Self> = ModelHooks { probes: Self::probes, ..built_in_hooks!(Memberlist) };
+    const HOOKS: ModelHooks<Self> =
+        ModelHooks { probes: Self::probes, capabilities: diskless, ..built_in_hooks!(Memberlist) };
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.swim(cluster.nodes).check(cluster).map_err(|ConfigError { path, message }| {

@@ -22,7 +22,7 @@ use std::sync::Arc;
 
 use sim_core::{Call, ConfigError, NodeGroup, Peer, Terminology, Time};
 
-use crate::interface::capabilities::Probes;
+use crate::interface::capabilities::{Probes, diskless};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::{Cluster, Knob, Model, NodeState, Replicas, StateView, Vocabulary};
 pub use config::Swim;
@@ -42,7 +42,8 @@ impl Model for Swim {
         marks: &["declared dead", "refuted"],
         messages: &["ping", "ping-req", "ack", "nack", "gossip", "sync", "state"],
     });
-    const HOOKS: ModelHooks<Self> = ModelHooks { probes: Self::probes, ..built_in_hooks!(Swim) };
+    const HOOKS: ModelHooks<Self> =
+        ModelHooks { probes: Self::probes, capabilities: diskless, ..built_in_hooks!(Swim) };
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster)

@@ -5,7 +5,8 @@ use sim_core::Describe;
 use sim_core::policy::Layer;
 use sim_core::policy::stack::shared::SharedKind;
 
-use super::{Edge, Service};
+use super::Edge;
+use crate::interface::ignored::IgnoredSetting;
 
 /// Names of a call's policies. Those with one name and equal settings exist once in each calling instance.
 /// An override of an edge, such as `web->api=[…]`, names the policies that it writes.
@@ -85,16 +86,16 @@ impl Edge {
     }
 }
 
-impl Service {
-    /// Returns each caller whose policies with one name differ, and a warning. The version of a rollout may change them.
-    pub(super) fn unequal_namesakes(&self) -> impl Iterator<Item = (String, String)> {
-        self.callers().into_iter().filter_map(|(path, mut calls)| {
-            calls.retain(|call| !call.shared.is_empty());
-            let (kind, name) = calls.iter().find_map(|one| calls.iter().find_map(|other| one.conflict_with(other)))?;
-            let reason = format!(
-                "two calls have different settings for the {kind} \"{name}\", so each has its own; make them equal to share it"
-            );
-            Some((path, reason))
-        })
-    }
+/// Returns the first of one caller's calls that cannot share a policy with its namesake, whose settings differ.
+pub(super) fn unequal_namesake(calls: &[(String, &Edge)]) -> Option<IgnoredSetting> {
+    let sharing = || calls.iter().filter(|(_, call)| !call.shared.is_empty());
+    sharing().find_map(|(path, call)| {
+        let (kind, name) = sharing().find_map(|(_, other)| call.conflict_with(other))?;
+        let problem =
+            format!("two calls have different settings for the {kind} `{name}`, so they cannot share it");
+        Some(
+            IgnoredSetting::new(format!("{path}.shared"), problem, "make them equal, or use two names")
+                .kept(),
+        )
+    })
 }

@@ -155,8 +155,8 @@ pub enum Step {
         /// Query of death: only a call whose key is divisible by this number crashes the process. Default: every call.
         #[serde(default)]
         poison: Option<u64>,
-        /// Time until the process is back, at least 1 ms. A kubelet ignores this, and restarts with backoff. Default:
-        /// 1 s.
+        /// Time until the process is back, at least 1 ms. Not for a service with a kubelet, which restarts it with
+        /// backoff. Default: 1 s.
         #[serde(default = "one_second")]
         restart_after: SimDuration,
     },
@@ -311,7 +311,7 @@ impl Step {
     }
 }
 
-fn one_second() -> SimDuration {
+pub(super) fn one_second() -> SimDuration {
     SimDuration::secs(1)
 }
 

@@ -160,7 +160,7 @@ pub struct Version {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct NetworkSpec {
-    /// Link between any two peers that `topology` does not cover. Default: no latency, no loss.
+    /// Link between any two peers. A network with a `topology` has none. Default: no latency, no loss.
     #[serde(default = "plain_link")]
     pub link: LinkConfig,
     /// Zones and regions, with the distances between them. Default: none, so `link` applies everywhere.

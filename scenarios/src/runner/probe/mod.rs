@@ -38,7 +38,7 @@ pub(crate) fn with_requests(loaded: &ValidScenario, lines: &[String]) -> Result<
         overrides.push(requests.override_of(&client)?);
         requests.push(client);
     }
-    loaded.with(&overrides).map_err(|why| {
+    loaded.with_stored(&overrides).map_err(|why| {
         lines.last().and_then(|request| wrong_node(loaded, request)).unwrap_or_else(|| why.to_string())
     })
 }

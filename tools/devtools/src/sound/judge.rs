@@ -13,7 +13,7 @@ const NO_PROMISE: &str = "no-promise";
 /// Runs the scenario `text`. Returns its record, or a description of the failed checks or panic.
 pub fn judge(family: &str, seed: u64, text: &str) -> Result<Record, String> {
     let name = format!("{family}-{seed}");
-    let loaded = ValidScenario::parse(&name, text, &[]).map_err(|error| error.to_string())?;
+    let loaded = ValidScenario::stored(&name, text, &[]).map_err(|error| error.to_string())?;
     let outcome = catch_unwind(AssertUnwindSafe(|| run(&loaded, seed, &RunOptions::default())))
         .map_err(|_| "panicked".to_string())?;
     let scenario = &loaded.scenario;

@@ -96,8 +96,8 @@ fn write_documents(sh: &Shell, squall: &Path, work: &Path) -> Result<()> {
     for (name, arguments, file) in [
         ("run", "raft/local-reads", None),
         ("explore", "raft/forgotten-vote --seeds 10", None),
-        ("compare", "raft/leader-crash --vary cluster.nodes=3,5 --seeds 10 --metric availability", None),
-        ("sweep", "raft/leader-crash --vary cluster.nodes=3,5 --seeds 2 --maximize availability", None),
+        ("compare", "raft/leader-crash --vary cluster.nodes=5,7 --seeds 10 --metric availability", None),
+        ("sweep", "raft/leader-crash --vary cluster.nodes=5,7 --seeds 2 --maximize availability", None),
         ("metastable", "service/metastable --seeds 1", None),
         ("advise", "--seeds 2", Some(&needs)),
         ("check", "book/src/histories/inversion.edn --model register", None),

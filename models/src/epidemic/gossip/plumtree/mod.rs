@@ -22,7 +22,7 @@ use std::sync::Arc;
 use sim_core::records::progress::{Gap, Topic};
 use sim_core::{Call, ConfigError, NodeGroup, Peer, Terminology, Time};
 
-use crate::interface::capabilities::Probes;
+use crate::interface::capabilities::{Probes, diskless};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
 use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
@@ -42,7 +42,8 @@ impl Model for Plumtree {
         marks: &["applied", "grafted", "neighbour given up", "path shortened", "payload sent"],
         messages: &["payload", "ihave", "graft", "prune", "keepalive", "membership"],
     });
-    const HOOKS: ModelHooks<Self> = ModelHooks { probes: Self::probes, ..built_in_hooks!(Plumtree) };
+    const HOOKS: ModelHooks<Self> =
+        ModelHooks { probes: Self::probes, capabilities: diskless, ..built_in_hooks!(Plumtree) };
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)

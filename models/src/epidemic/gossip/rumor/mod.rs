@@ -19,7 +19,7 @@ use std::sync::Arc;
 use sim_core::records::progress::{Gap, Topic};
 use sim_core::{Call, ConfigError, NodeGroup, Peer, SimDuration, Terminology};
 
-use crate::interface::capabilities::Probes;
+use crate::interface::capabilities::{Probes, diskless};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
 use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
@@ -39,8 +39,12 @@ impl Model for Rumor {
         marks: &["heard", "lost interest", "rumor sent", "turned away"],
         messages: &["call", "answer", "told", "busy"],
     });
-    const HOOKS: ModelHooks<Self> =
-        ModelHooks { probes: Self::probes, check_network: Self::check_network, ..built_in_hooks!(Rumor) };
+    const HOOKS: ModelHooks<Self> = ModelHooks {
+        probes: Self::probes,
+        check_network: Self::check_network,
+        capabilities: diskless,
+        ..built_in_hooks!(Rumor)
+    };
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)

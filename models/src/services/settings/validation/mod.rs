@@ -287,7 +287,7 @@ impl Service {
         }
         let Some(spec) = self.services.get(&edge.to) else {
             if is_topic && publishes {
-                // Released files may name a route in a `Publish`, which has no effect.
+                // Stored data may name a route in a `Publish`, so that is an ignored setting.
                 if edge.route.is_some() && path.starts_with("users") {
                     return refuse(format!("{path}.route"), "a topic has no routes");
                 }

@@ -135,12 +135,6 @@ impl Patroni {
 
     /// Returns a setting that Patroni accepts although it is probably a mistake, and the reason.
     pub(super) fn warning(&self) -> Option<(&'static str, String)> {
-        if self.synchronous_mode_strict && !self.synchronous_mode {
-            return Some((
-                "synchronous_mode_strict",
-                "has no effect without `synchronous_mode: true`".into(),
-            ));
-        }
         let min = u64::from(self.loop_wait) + 2 * u64::from(self.retry_timeout);
         let reason =
             "the leader key can expire before a primary demotes itself; use loop_wait + 2 * retry_timeout";

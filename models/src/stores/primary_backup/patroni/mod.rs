@@ -34,6 +34,7 @@ use crate::interface::capabilities::{
     Capabilities, Infrastructure, RoleWords, Sizing, StartUpWait, own_names,
 };
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
+use crate::interface::ignored::{IgnoredSetting, Ignores};
 use crate::interface::surviving_writes::SurvivingWrites;
 use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary};
 use agent::Agent;
@@ -191,12 +192,21 @@ impl Patroni {
             sizing: Some(self),
             roles: Some(self),
             infrastructure: Some(self),
+            ignores: Some(self),
             ..Capabilities::default()
         }
     }
 
     fn start_up_wait(&self, timer: &Timer) -> Option<StartUpWait> {
         matches!(timer, Timer::Server).then_some(StartUpWait::Pause)
+    }
+}
+
+impl Ignores for Patroni {
+    fn ignored_settings(&self) -> Vec<IgnoredSetting> {
+        let problem = "the strict mode has no effect without the synchronous mode";
+        let strict = IgnoredSetting::new("synchronous_mode_strict", problem, "add `synchronous_mode: true`");
+        Vec::from_iter((self.synchronous_mode_strict && !self.synchronous_mode).then(|| strict.lapsing()))
     }
 }
 
