@@ -11,7 +11,7 @@ import squall
 
 SMALL = "solo/restart"
 IDLE_FAULT = {"faults+": '(when: On(event: Mark("hedged")), fault: Pause)'}
-IMPOSSIBLE = {"checks": '[Metric("availability", 2, 3)]'}
+IMPOSSIBLE = {"checks": '[Metric("availability", 0, 0.01)]'}
 EXPECTS_FAILURE = {"expect": 'Violates(check: "metric availability", share: ("100%", "100%"))'}
 OVERLOAD = {"load.front": "300/s", "run.duration": "3s"}
 

@@ -9,8 +9,8 @@ const GOOD: &str = r#"(
     model: Solo(durable: true),
     cluster: (nodes: 3, disk: (sync: Fixed("1ms"))),
     network: (
-        rng_scope: PerLink,
         topology: (
+            within_region: (latency: Uniform(min: "1ms", max: "2ms")),
             regions: {"east": ["a", "b"], "west": []},
             within_zone: (latency: "200us"),
             between_regions: (latency: Fixed("0")),
@@ -82,7 +82,7 @@ const SPOILED: &[(&str, &str)] = &[
     ("Partition(shape: Isolate)", "Pause(shape: Isolate)"),
     ("Loss(\"10%\")", "Loss"),
     ("Open(rate: \"50/s\")", "Open(\"50/s\")"),
-    ("(latency: \"200us\")", "\"1ms\""),
+    ("(latency: Uniform(min: \"1ms\", max: \"2ms\"))", "\"1ms\""),
     // Missing fields.
     ("    model: Solo(durable: true),\n", ""),
     ("count: 2,", ""),

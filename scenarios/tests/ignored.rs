@@ -26,7 +26,7 @@ const GRAPH: &str = r#"(
 
 /// A scenario, an override, and the path of the setting that it leaves without effect.
 const CASES: &[(&str, &str, &str)] = &[
-    (RAFT, "network.link.loss=60%", "network.link"),
+    (RAFT, "network.link=(latency: 500ms, loss: 60%)", "network.link"),
     (RAFT, "faults[0].duration=100ms", "faults[0].duration"),
     (RAFT, "faults+=(when: At(1s), fault: BitFlips(1), duration: 1s)", "faults[1].duration"),
     (RAFT, "faults[0].min_running=3", "faults[0].min_running"),

@@ -131,7 +131,7 @@ fn the_checks_of_long_runs_agree() {
 #[test]
 fn every_kind_of_result_agrees() {
     let expects_failure = r#"expect=Violates(check: "metric availability", share: ("100%", "100%"))"#;
-    let impossible = r#"checks=[Metric("availability", 2, 3)]"#;
+    let impossible = r#"checks=[Metric("availability", 0, 0.01)]"#;
     let slow = r#"network.link.latency=Fixed("1h")"#;
     // The overrides, the verdict, whether a test passes, and the kind of a caveat.
     let cases: [(&[&str], &str, bool, Option<&str>); 9] = [
@@ -167,7 +167,7 @@ fn a_test_without_seeds_fails() {
 
 #[test]
 fn a_failing_test_has_its_caveats() {
-    let set = [LIGHT, IDLE_FAULT, r#"checks=[Metric("availability", 2, 3)]"#];
+    let set = [LIGHT, IDLE_FAULT, r#"checks=[Metric("availability", 0, 0.01)]"#];
     let panic = quietly(|| catch_unwind(|| check::<Raft>(SMALL, &set, 2))).expect_err("a failure");
     let report = panic.downcast_ref::<String>().expect("a message");
     assert_eq!(report.matches("never injected").count(), 1, "{report}");

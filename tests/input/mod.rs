@@ -1,5 +1,6 @@
 //! Tests with unusual and invalid input.
 
+mod dropped;
 mod extreme_settings;
 mod notations;
 mod odd_values;

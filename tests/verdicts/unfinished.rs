@@ -36,7 +36,7 @@ fn a_metric_check_passes_only_if_it_holds_throughout_the_bounds() {
         document(&format!("run overloaded-service.yaml --set checks=[Metric({check})]"))["verdict"].take()
     };
     assert_eq!(verdict(r#""latency_ms_p99",0,1000"#), "fail");
-    assert_eq!(verdict(r#""latency_ms_p99",0,60000"#), "unknown");
+    assert_eq!(verdict(r#""latency_ms_p99",0,19900"#), "unknown");
     assert_eq!(verdict(r#""availability",0.99,1"#), "unknown");
     assert_eq!(verdict(r#""availability",0.2,1"#), "pass");
 }

@@ -21,7 +21,6 @@ pub mod schema;
 pub(crate) mod short_forms;
 pub mod teaching;
 pub(crate) mod unsupported_calls;
-mod validate_names;
 pub mod validated;
 pub mod warnings;
 pub(crate) mod world_config;

@@ -200,7 +200,7 @@ fn a_crash_resets_all_requests_until_the_restart() {
     let app = r#"workers: 2, steps: [Work("50ms")], routes: {"die": [Crash(restart_after: "500ms")]}"#;
     let load = r#""app": Replay(["100ms", "600ms", "630ms"]), "app/die": Replay(["120ms"])"#;
     check(app, load, &[(20, false), (0, false), (0, false), (50, true)]);
-    let pod = format!(r#"{app}, lifecycle: (start: "100ms")"#);
+    let pod = format!(r#"{}, lifecycle: (start: "100ms")"#, app.replace(r#"restart_after: "500ms""#, ""));
     check(&pod, load, &[(20, false), (0, false), (50, true), (50, true)]);
     let poison = |every: u64| {
         let app =

@@ -18,7 +18,9 @@ type Fault<'a> = (u32, &'a str, &'a str, u32);
 fn parse(model: &str, routing: &str, faults: &[Fault<'_>]) -> Result<ValidScenario, String> {
     let fault = |(at, nodes, kind, duration): &Fault<'_>| {
         let nodes: Vec<&str> = nodes.split(' ').collect();
-        format!(r#"(when: At("{at}s"), target: Nodes({nodes:?}), fault: {kind}, duration: "{duration}s"),"#)
+        let boots_at_once = model.starts_with("TaskQueue") && *kind == "Restart";
+        let duration = if boots_at_once { "None".into() } else { format!("{duration}s") };
+        format!(r#"(when: At("{at}s"), target: Nodes({nodes:?}), fault: {kind}, duration: {duration}),"#)
     };
     let faults: String = faults.iter().map(fault).collect();
     let text = format!(

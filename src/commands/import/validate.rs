@@ -13,6 +13,7 @@ use super::simulation::simulate;
 use super::verdict::Validation;
 use crate::cli::arguments::ScenarioArgs;
 use crate::cli::error::{CliError, cli_error};
+use crate::input::notes::print_dropped;
 use crate::out_dir::folder::{self, Contents};
 use crate::out_dir::{charts, deferred_errors};
 use crate::terminal;
@@ -75,7 +76,7 @@ impl ValidateArgs {
 /// Runs `squall validate`. Exits with 1 if a prediction is beyond the tolerance.
 pub fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     let (name, overrides) = (&args.scenario.scenario, &args.scenario.set);
-    let loaded = scenarios::resolve::load(name, overrides)?;
+    let loaded = scenarios::resolve::load(name, overrides).inspect(|loaded| print_dropped([loaded]))?;
     let Some(graph) = loaded.scenario.model.settings::<models::services::Service>() else {
         let model = loaded.scenario.model.name();
         return Err(cli_error(format!(
@@ -98,7 +99,6 @@ pub fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     let observation = Observation::of(input, args.sampling.share(), &choice)?;
     let folder = folder::open(args.out.as_deref(), Contents::Study("validate.json"))?;
     crate::cli::notes::short_names([&loaded]);
-    crate::input::notes::print_dropped([&loaded]);
     let recorded = observation.load.as_ref().filter(|_| !args.keep_load);
     let is_replaced = |line: &&String| {
         ["load", "clients", "run.duration"].iter().any(|field| line.trim_start().starts_with(field))

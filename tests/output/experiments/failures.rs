@@ -118,16 +118,16 @@ fn a_value_without_a_verdict_leaves_the_threshold_unknown() {
 #[test]
 fn a_candidate_without_the_metric_leaves_a_gap_in_the_curve() {
     let found = document(
-        "compare raft/leader-crash --set faults[0].min_running=0 --vary nodes=1,5,7 --metric failover_ms_mean --seeds 2",
+        "compare raft/leader-crash --vary faults[0].probability=0%,99%,100% --metric failover_ms_mean --seeds 2",
     );
     let points = found["curves"][0]["lines"][0]["points"].as_array().unwrap();
-    assert_eq!(points.iter().map(|point| &point["value"]).collect::<Vec<_>>(), ["5", "7"]);
+    assert_eq!(points.iter().map(|point| &point["value"]).collect::<Vec<_>>(), ["99%", "100%"]);
 }
 
 #[test]
 fn only_a_size_of_zero_excuses_a_fault_without_effect() {
     let found = document(
-        "sweep raft/lease-clock-drift --set ppm=0 --vary faults[0].id=0,1 --metric availability --seeds 1",
+        "sweep raft/lease-clock-drift --set ppm=0 --vary faults[0].id=5,6 --metric availability --seeds 1",
     );
     let caveats = found["caveats"].as_array().unwrap();
     assert_eq!(

@@ -42,9 +42,8 @@ fn of_check(scenario: &Scenario, check: &CheckSpec) -> Option<(String, &'static 
         }
         CheckSpec::Share { from, until, .. } => outside_load(scenario, from, until),
         CheckSpec::Latency { below, .. } => too_long(below),
-        CheckSpec::Commits(within) | CheckSpec::CatchesUp(within) | CheckSpec::Learns(within) => {
-            too_long(within)
-        }
+        // `Learns` passes only once all members have learnt, which means the same in a short run.
+        CheckSpec::Commits(within) | CheckSpec::CatchesUp(within) => too_long(within),
         CheckSpec::Count(_, 0, u64::MAX) => {
             Some((format!("{ALWAYS}, because it allows any count"), "narrow the range"))
         }

@@ -2,6 +2,8 @@
 //!
 //! Errors use the field paths of the scenario file.
 
+mod validate_names;
+
 use std::collections::BTreeMap;
 
 use checks::metric::{self, declaration};
@@ -19,7 +21,7 @@ use sim_core::{Bytes, ConfigError, Distribution, LinkConfig, Load, SimDuration};
 
 use crate::format::schema::load::has_entry_points;
 use crate::format::schema::{AnyModel, CheckSpec, Expect, Scenario};
-use crate::format::{limits, mixed_versions, validate_names};
+use crate::format::{limits, mixed_versions};
 
 /// Maximum number of nodes, and also of clients, in a scenario.
 pub(crate) const PEERS_MAX: u64 = 20_000_000;
