@@ -142,7 +142,7 @@ fn every_kind_of_result_agrees() {
         (&[r#"checks=[Sometimes("hedged")]"#], "unknown", false, Some("no_verdict")),
         (&["run.limits.events=20"], "unknown", false, Some("limit")),
         (&[IDLE_FAULT], "pass", true, Some("fault_never_injected")),
-        (&[r#"faults+=(when: At("1s"), fault: Pause, min_running: 9)"#], "pass", true, Some("setting")),
+        (&["model=Raft(heartbeat: 1s)"], "pass", true, Some("setting")),
         (&["checks=[]", "clients[0].retry.timeout=1d", slow], "pass", true, Some("no_check")),
     ];
     for (set, verdict, passes, caveat) in cases {

@@ -100,7 +100,7 @@ const SYSTEMS: [System; 5] = [
     },
     System {
         file: "graph.ron",
-        idle: &["load.api=(rate: 100/s, start: 1h)"],
+        idle: &["load.api=Replay([1h])"],
         defects: &[
             (
                 &["model.Service.services.api=(workers: 100, steps: [Work(200ms), Fail(50%)])"],

@@ -36,10 +36,7 @@ pub(super) fn vary_environment(scenario: &mut Scenario, knobs: &Knobs, fixed: &F
         scenario.network.link.latency = up_to(duration(SimDuration::ms(1), SimDuration::ms(100), rng));
     }
     if rng.chance(0.3) && !fixed.has(SYNC) {
-        let sync = up_to(duration(SimDuration::ms(1), SimDuration::ms(20), rng));
-        if !scenario.model.get().capabilities().is_diskless {
-            scenario.cluster.disk.sync = sync;
-        }
+        scenario.cluster.disk.sync = up_to(duration(SimDuration::ms(1), SimDuration::ms(20), rng));
     }
     if rng.chance(0.3) && !knobs.declares_nodes() && !fixed.has(NODES) {
         let mut smaller = scenario.cluster.machines();
