@@ -56,6 +56,10 @@ pub fn of_scenario(
     found.splice(clients..clients, short_fields(loaded).into_iter().map(|field| (field, None)));
     let standard = standard(prefix);
     found.retain(|(field, _)| field.path.starts_with(prefix) || field.path.starts_with(&standard));
+    // A topology replaces the link, so an override of it is an error.
+    found.retain(|(field, _)| {
+        loaded.scenario.network.topology.is_none() || !field.path.starts_with("network.link")
+    });
     if defaults {
         for (field, range) in found.iter_mut().filter(|(_, range)| range.is_some()) {
             field.default = range.and_then(|range| default(&text, range, &field.path));

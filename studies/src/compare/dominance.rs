@@ -216,7 +216,7 @@ mod tests {
             ("service/m-m-1", format!("{front}.cores"), ["(count:2,quota:0.5)", "(count:2,quota:1.5)"], true),
             ("service/m-m-1", "network.link.bandwidth".into(), ["900kB/s", "1MB/s"], true),
             ("service/m-m-1", "clients[0].count".into(), ["1", "2"], false),
-            ("raft/leader-crash", "cluster.nodes".into(), ["3", "5"], true),
+            ("raft/leader-crash", "cluster.nodes".into(), ["5", "7"], true),
             ("raft/leader-crash", "cluster.processor.workers".into(), ["1", "4"], true),
             ("raft/leader-crash", "model.Raft.in_flight_max".into(), ["1", "4"], false),
         ] {

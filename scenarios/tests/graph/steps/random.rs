@@ -29,7 +29,7 @@ impl Generator {
             format!("order: {order}, scope: {scope}, {}", self.one_of(timeouts))
         };
         let [p, q, a, b] = [(); 4].map(|()| resource());
-        format!(
+        let app = format!(
             r#"instances: 2, workers: {}, threads: {}, on_cancel: {}, {}
             pools: {{"p": (size: 1, {p}), "q": (size: 3, {q})}}, locks: {{"a": ({a}), "b": (per_key: true, {b})}},
             steps: [{}]"#,
@@ -43,7 +43,9 @@ impl Generator {
                 r#"pauses: (interval: "300ms", duration: "30ms"),"#
             ]),
             self.steps(4, 0),
-        )
+        );
+        // A kubelet has its own backoff.
+        if app.contains("lifecycle") { app.replace(r#"restart_after: "50ms""#, "") } else { app }
     }
 
     /// Returns steps that are nested up to `depth`. If ordered, they take only the resources from index `free` on.
