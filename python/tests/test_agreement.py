@@ -11,7 +11,7 @@ import squall
 
 SMALL = "solo/restart"
 IDLE_FAULT = {"faults+": '(when: On(event: Mark("hedged")), fault: Pause)'}
-IMPOSSIBLE = {"checks": '[Metric("availability", 2, 3)]'}
+IMPOSSIBLE = {"checks": '[Metric("availability", 0, 0.01)]'}
 EXPECTS_FAILURE = {"expect": 'Violates(check: "metric availability", share: ("100%", "100%"))'}
 OVERLOAD = {"load.front": "300/s", "run.duration": "3s"}
 
@@ -27,7 +27,7 @@ CASES = {
     "pass": Case({}, "pass"),
     "failure": Case(IMPOSSIBLE, "fail"),
     "expected failure": Case(IMPOSSIBLE | EXPECTS_FAILURE, "fail"),
-    "missing failure": Case({"checks": '[Metric("availability", 0, 1)]'} | EXPECTS_FAILURE, "pass"),
+    "missing failure": Case({"checks": '[Metric("availability", 0.01, 1)]'} | EXPECTS_FAILURE, "pass"),
     "never fired": Case({"checks": '[Sometimes("hedged")]'}, "unknown", "no_verdict"),
     "limit": Case({"run.limits.events": "20"}, "unknown", "limit"),
     "idle fault": Case(IDLE_FAULT, "pass", "fault_never_injected"),

@@ -9,8 +9,8 @@ const GOOD: &str = r#"(
     model: Solo(durable: true),
     cluster: (nodes: 3, disk: (sync: Fixed("1ms"))),
     network: (
-        link: (latency: Uniform(min: "1ms", max: "2ms")),
         topology: (
+            within_region: (latency: Uniform(min: "1ms", max: "2ms")),
             regions: {"east": ["a", "b"], "west": []},
             within_zone: (latency: "200us"),
             between_regions: (latency: Fixed("0")),

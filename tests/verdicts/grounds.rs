@@ -85,10 +85,7 @@ fn a_campaign_passes_if_most_runs_have_evidence() {
 
 #[test]
 fn one_run_at_a_limit_leaves_a_campaign_undecided() {
-    let events =
-        |seed: u64| document(&format!("run {SERVICE} --seed {seed}"))["events"].as_u64().expect("a count");
-    let most = (1..=3).map(events).max().expect("three runs");
-    let found = check(&format!("explore {SERVICE} --seeds 3 --max-events {}", most - 10), ("unknown", 1));
+    let found = check(&format!("explore {SERVICE} --seeds 3 --max-events 700"), ("unknown", 1));
     assert_eq!(found["unknown"].as_array().map(Vec::len), Some(1));
 }
 

@@ -147,7 +147,7 @@ impl Capsule {
             seed: Some(seed),
             is_capsule: true,
             saved_failure,
-            ..ValidScenario::of(&name, scenario)
+            ..ValidScenario::of_stored(&name, scenario)
         };
         let present = binaries_of(&loaded.scenario, &Vec::from_iter(binaries.keys().map(String::as_str)));
         loaded.has_changed_programs =
