@@ -34,19 +34,19 @@ fn priorities_are_compared_as_numbers() {
         ("\"9\"", "\"10\""),
     ] {
         for (one, other) in [(greater, lesser), (lesser, greater)] {
-            assert_eq!(ask(&queue(one, other, lesser), "priority-queue", false).0, "pass", "{one} {other}");
-            assert_eq!(ask(&queue(one, other, greater), "priority-queue", false).0, "fail", "{one} {other}");
+            assert_eq!(ask(&queue(one, other, lesser), "priority-queue").0, "pass", "{one} {other}");
+            assert_eq!(ask(&queue(one, other, greater), "priority-queue").0, "fail", "{one} {other}");
         }
         // Duplicate priorities fall back to the general search.
         let twice = queue(lesser, greater, lesser) + &queue(greater, lesser, lesser);
-        assert_eq!(ask(&twice, "priority-queue", false).0, "pass", "{greater} {lesser}");
+        assert_eq!(ask(&twice, "priority-queue").0, "pass", "{greater} {lesser}");
         let wrong = queue(lesser, greater, lesser) + &queue(greater, lesser, greater);
-        assert_eq!(ask(&wrong, "priority-queue", false).0, "fail", "{greater} {lesser}");
+        assert_eq!(ask(&wrong, "priority-queue").0, "fail", "{greater} {lesser}");
     }
     for (one, other, reason) in
         [("1.5", "\"high\"", "1.5 and \"high\" have no known order"), ("1.0", "1", "have the same priority")]
     {
-        let (verdict, output) = ask(&queue(one, other, one), "priority-queue", false);
+        let (verdict, output) = ask(&queue(one, other, one), "priority-queue");
         assert!(verdict == "unknown" && output.contains(reason), "{output}");
     }
 }
@@ -67,12 +67,12 @@ fn balances_that_are_no_whole_numbers_are_no_violation() {
         ("{:a \"10\" :b \"5\"}", "{:a \"-1\" :b \"16\"}", "fail"),
         ("{:a 10 :b 5}", "{:a 10 :b nil}", "fail"),
     ] {
-        assert_eq!(ask(&reads(first, second), "bank", false).0, expected, "{first} {second}");
+        assert_eq!(ask(&reads(first, second), "bank").0, expected, "{first} {second}");
     }
     for strange in ["10.5", "\"10 EUR\"", "100000000000000000000"] {
         let balances = format!("{{:a {strange} :b 5}}");
         for text in [reads(&balances, &balances), reads("{:a 10 :b 5}", &balances)] {
-            let (verdict, output) = ask(&text, "bank", false);
+            let (verdict, output) = ask(&text, "bank");
             let reason = format!("account \"a\" holds {strange}; balances have to be whole numbers");
             assert!(verdict == "unknown" && output.contains(&reason), "{output}");
         }
@@ -106,7 +106,7 @@ fn what_was_answered_false_did_not_happen() {
         } else {
             edn(&["1 invoke read nil", "1 ok read 1"])
         };
-        let (verdict, output) = ask(&(text + &more), model, false);
+        let (verdict, output) = ask(&(text + &more), model);
         assert!(
             verdict == "pass" && output.contains("1 operation returned false, counted as failed"),
             "{output}"
@@ -114,10 +114,10 @@ fn what_was_answered_false_did_not_happen() {
     }
     // A register of booleans, and a queue whose enqueue returns whether it had capacity.
     let plain = ["0 invoke write false", "0 ok write false", "1 invoke read nil", "1 ok read false"];
-    assert_eq!(ask(&edn(&plain), "register", false).0, "pass");
+    assert_eq!(ask(&edn(&plain), "register").0, "pass");
     let full = ["0 invoke enqueue 5", "0 ok enqueue true", "0 invoke enqueue 6", "0 ok enqueue false"];
     let taken = ["1 invoke dequeue nil", "1 ok dequeue 5", "1 invoke dequeue nil", "1 ok dequeue nil"];
-    assert_eq!(ask(&edn(&[full, taken].concat()), "queue", false).0, "pass");
+    assert_eq!(ask(&edn(&[full, taken].concat()), "queue").0, "pass");
 }
 
 #[test]
@@ -147,7 +147,6 @@ fn an_index_that_counts_by_client_is_no_order() {
     let (verdict, output) = ask(
         &logged([":index 0 :time 1", ":index 1 :time 2", ":index 0 :time 3", ":index 1 :time 4"]),
         "register",
-        false,
     );
     assert!(
         verdict == "fail" && output.contains("the index on line 3 is that of an earlier event"),
@@ -155,7 +154,7 @@ fn an_index_that_counts_by_client_is_no_order() {
     );
     let overlapping =
         logged([":index 0 :time 1", ":index 1 :time 5", ":index 0 :time 2", ":index 1 :time 3"]);
-    let (verdict, output) = ask(&overlapping, "register", false);
+    let (verdict, output) = ask(&overlapping, "register");
     assert!(verdict == "pass" && output.contains("ordered by their time"), "{output}");
     // Two concatenated client logs, with nothing else to order them by.
     let output =
@@ -175,7 +174,7 @@ fn an_index_that_counts_by_client_is_no_order() {
         ("0 invoke read nil", ":index 2"),
         ("0 ok read 1", ":index 2"),
     ]);
-    let (verdict, output) = ask(&operations, "register", false);
+    let (verdict, output) = ask(&operations, "register");
     assert!(verdict == "pass" && output.contains("events are in the order of the lines"), "{output}");
 }
 
@@ -239,12 +238,12 @@ fn clients_without_a_process_are_told_apart_by_their_nodes() {
         };
         events.iter().chain(&reads).map(event).collect::<String>()
     };
-    let (verdict, output) = ask(&logged("node", 1), "sequential", false);
+    let (verdict, output) = ask(&logged("node", 1), "sequential");
     assert!(verdict == "pass" && output.contains("no field `process`; using `node` instead"), "{output}");
     // The `node` field cannot identify clients if an operation completes on a different node. Neither can a field with
     // an unknown name.
     for (field, third, others) in [("node", 0, ""), ("who", 1, ", whatever their `who`")] {
-        let (verdict, output) = ask(&logged(field, third), "sequential", false);
+        let (verdict, output) = ask(&logged(field, third), "sequential");
         let note = format!("all count as one client{others};");
         assert!(verdict == "fail" && output.contains(&note), "{output}");
     }
@@ -253,10 +252,10 @@ fn clients_without_a_process_are_told_apart_by_their_nodes() {
 #[test]
 fn fields_that_tell_operations_apart_are_named() {
     let text = with(&[
-        ("0 invoke write 1", ":register :x, :id 0"),
-        ("0 ok write 1", ":register :x, :id 1"),
-        ("0 invoke write 2", ":register :y, :id 2"),
-        ("0 ok write 2", ":register :y, :id 3"),
+        ("0 invoke write 1", ":cell :x, :id 0"),
+        ("0 ok write 1", ":cell :x, :id 1"),
+        ("0 invoke write 2", ":cell :y, :id 2"),
+        ("0 ok write 2", ":cell :y, :id 3"),
     ]);
-    assert_eq!(unread_fields(text.as_bytes(), &ReadOptions::default()), ", whatever their `register`");
+    assert_eq!(unread_fields(text.as_bytes(), &ReadOptions::default()), ", whatever their `cell`");
 }

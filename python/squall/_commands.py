@@ -232,7 +232,7 @@ def check(
     model: str | None = None,
     format: str | None = None,
     initial: str | int | None = None,
-    strict: bool = False,
+    nil_reads: str | None = None,
     consistency: Names | None = None,
     anomalies: Names | None = None,
     assume: Names | None = None,
@@ -251,7 +251,7 @@ def check(
 
     `squall check --help` describes the options.
     """
-    flags = options(json=True, model=model, format=format, initial=initial, strict=strict, consistency=consistency)
+    flags = options(json=True, model=model, format=format, initial=initial, nil_reads=nil_reads, consistency=consistency)
     flags += options(anomalies=anomalies, assume=assume, total=total, allow_negative=allow_negative, settle=settle)
     flags += options(versions=versions, age=age, configurations=configurations, out=out)
     return Check(Command("check", flags, [operand(file) for file in files]).call(progress))

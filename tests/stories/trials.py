@@ -29,9 +29,9 @@ SETTINGS = {
 }
 # How `squall check` repeats a check on the history of one key.
 OPTIONS = {
-    "linearizable": "--strict",
-    "read your writes": "--strict --model read-your-writes",
-    "durable": "--strict --model durability --settle {}",
+    "linearizable": "--initial nil",
+    "read your writes": "--initial nil --model read-your-writes",
+    "durable": "--initial nil --model durability --settle {}",
 }
 
 

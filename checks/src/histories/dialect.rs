@@ -7,7 +7,10 @@ use super::Format;
 pub(crate) struct Dialect {
     pub(crate) format: Format,
     pub(crate) is_native: bool,
+    /// Whether a successful read of nil has an unknown result.
     pub(crate) nil_is_anything: bool,
+    /// The same for a successful read without any value.
+    pub(crate) missing_is_anything: bool,
     /// Whether timestamps are in seconds, which is assumed when some are fractional.
     pub(crate) seconds: bool,
     /// Whether an event's `node` field substitutes for a missing process.

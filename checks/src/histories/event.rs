@@ -98,7 +98,7 @@ pub(crate) enum Field {
     FunctionAlias,
     Value,
     Key,
-    /// An alternative to `key` (`k` or `object`), with its name.
+    /// An alternative to `key` (such as `k` or `object`), with its name.
     KeyAlias(&'static str),
     Time,
     /// `timestamp`, used when there is no `time`.
@@ -137,7 +137,10 @@ impl Field {
     #[cold]
     fn from_alias(name: &[u8]) -> Option<Field> {
         const CLIENTS: [&str; 7] = ["client", "client_id", "clientId", "thread", "worker", "session", "pid"];
-        const OBJECTS: [&str; 2] = ["k", "object"];
+        const OBJECTS: [&str; 12] = [
+            "k", "object", "obj", "register", "reg", "variable", "var", "resource", "row", "key_id", "keyId",
+            "key_name",
+        ];
         let among = |names: &[&'static str]| {
             names.iter().copied().find(|alias| alias.as_bytes().eq_ignore_ascii_case(name))
         };

@@ -5,13 +5,14 @@
 //! which the readers restore the same history.
 //!
 //! Some formats do not specify the initial value of a register or the meaning of a `nil` read. This module decides
-//! both, so that checkers see only the types of [`sim_core::types::value`]. By default, a `nil` read counts as a read
-//! with an unknown result. A register starts at `nil`, or at 0 or `""` if that value was read before any write of it.
+//! both, so that checkers see only the types of [`sim_core::types::value`]. By default, a `nil` read found
+//! nothing. A register starts at `nil`, or at 0 or `""` if that value was read before any write of it.
 //! Porcupine's logs follow Porcupine's conventions.
 
 mod calls;
 mod clock;
 mod dialect;
+mod doubts;
 mod event;
 mod header;
 mod independent_keys;
@@ -36,6 +37,7 @@ use sim_core::History;
 pub use sim_core::Value;
 
 pub use clock::Clock;
+pub use doubts::Doubt;
 pub use keys::KeyNames;
 pub use method::Method;
 pub(crate) use method::REBALANCE;
@@ -66,12 +68,12 @@ pub enum Format {
 /// The interpretation of an `:ok :read` whose value is `nil`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum NilReads {
-    /// The format's convention: `Absent` for Porcupine's logs and Squall's files, and `Anything` otherwise.
+    /// A read of `nil` found nothing. A read without any value may mean either, which is a [`Doubt`].
     #[default]
-    AsTheFormat,
+    AsWritten,
     /// The read's result is unknown, so it fits any value, as in Knossos.
     Anything,
-    /// The read found the register empty.
+    /// The read found nothing, also if it has no value.
     Absent,
 }
 
@@ -96,6 +98,8 @@ pub struct ParsedHistory {
     pub ours: bool,
     /// Whether the file contains only whitespace and comments, not even an empty list.
     pub blank: bool,
+    /// The gaps in the file that could change a verdict.
+    pub doubts: Vec<Doubt>,
 }
 
 /// An error in reading a history file.

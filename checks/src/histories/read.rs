@@ -12,11 +12,11 @@ use super::header::{CUT, CUT_EDN, HEADER_EDN};
 use super::pairing::finish::Assembled;
 use super::pairing::order::{SortField, is_by_client, repeated_index, second_history};
 use super::pairing::{HistoryBuilder, NAMED_FROM};
-use super::repairs::{Order, notes};
+use super::repairs::{Order, Repairs, notes};
 use super::syntax::scan::ParseError;
 use super::syntax::{edn_events, json, text, typo};
 use super::unknown_fields::UnknownFields;
-use super::{Clock, Format, FormatError, NilReads, ParsedHistory, ReadOptions, calls};
+use super::{Clock, Doubt, Format, FormatError, NilReads, ParsedHistory, ReadOptions, calls};
 
 /// A parsed history, with notes on the assumptions made while reading it.
 #[derive(Clone, Debug, PartialEq)]
@@ -76,14 +76,32 @@ pub fn read_history(file: &str, bytes: &[u8], options: &ReadOptions) -> Result<R
             .push(format!("no event names its process (a field `process`); all count as one client{others}"));
     }
     notes.extend(client_names_note(&assembled.clients));
+    let cut_short = early_end_reason(bytes, dialect);
     notes.extend(
-        early_end_reason(bytes, dialect)
-            .map(|reason| format!("only the beginning of a run, which was cut short: {reason}")),
+        cut_short.iter().map(|reason| format!("only the beginning of a run, which was cut short: {reason}")),
     );
+    let mut doubts = gaps(bytes, dialect, options, &assembled);
+    doubts.extend(cut_short.map(Doubt::CutShort));
     let Assembled { history, names, clock, .. } = assembled;
     let is_text = |line: &[u8]| !line.trim_ascii().is_empty() && !line.trim_ascii_start().starts_with(b";");
     let blank = !ours && history.entries.is_empty() && !bytes.split(|&byte| byte == b'\n').any(is_text);
-    Ok(Reading { foreign: ParsedHistory { history, format, keys: names, ours, blank }, notes, clock })
+    Ok(Reading { foreign: ParsedHistory { history, format, keys: names, ours, blank, doubts }, notes, clock })
+}
+
+/// Returns the other meanings of a file whose events lack values or invocations.
+fn gaps(bytes: &[u8], dialect: Dialect, options: &ReadOptions, assembled: &Assembled) -> Vec<Doubt> {
+    let Repairs { missing_values, orphans, .. } = assembled.repairs;
+    let mut doubts = Vec::new();
+    if missing_values > 0
+        && options.nil_reads == NilReads::AsWritten
+        && let Ok((other, _)) = parse_and_pair(bytes, Dialect { missing_is_anything: true, ..dialect }, false)
+    {
+        doubts.push(Doubt::MissingValues { count: missing_values, otherwise: other.history });
+    }
+    if orphans > 0 && !dialect.is_native {
+        doubts.push(Doubt::of_missing_invocations(&assembled.history, orphans));
+    }
+    doubts
 }
 
 /// Converts a parse error into a user-facing error with a line number and hints. `is_guessed` is true if the file was
@@ -185,7 +203,7 @@ pub fn operation_word(bytes: &[u8], options: &ReadOptions, operation: usize) -> 
 }
 
 /// Returns text to append to a message, naming the ignored event fields that may identify a key or client. An example
-/// is ``, whatever their `register` ``. Empty if there are no such fields.
+/// is ``, whatever their `cell` ``. Empty if there are no such fields.
 #[must_use]
 pub fn unread_fields(bytes: &[u8], options: &ReadOptions) -> String {
     let Ok(text) = files::text(bytes) else { return String::new() };
@@ -206,12 +224,15 @@ fn dialect(bytes: &[u8], options: &ReadOptions) -> Dialect {
         Format::JsonLines => json::is_native(bytes),
         Format::JepsenText | Format::PorcupineEtcd | Format::PorcupineKv => false,
     };
-    let nil_is_anything = match options.nil_reads {
-        NilReads::AsTheFormat => !ours && !matches!(format, Format::PorcupineEtcd | Format::PorcupineKv),
-        NilReads::Anything => true,
-        NilReads::Absent => false,
-    };
-    Dialect { format, is_native: ours, nil_is_anything, seconds: false, by_node: false }
+    let nil_is_anything = options.nil_reads == NilReads::Anything;
+    Dialect {
+        format,
+        is_native: ours,
+        nil_is_anything,
+        missing_is_anything: nil_is_anything,
+        seconds: false,
+        by_node: false,
+    }
 }
 
 /// Returns whether the first non-blank line is Squall's EDN header, ignoring differences in whitespace.

@@ -10,8 +10,8 @@ pub(crate) struct Repairs {
     pub(crate) key: Option<&'static str>,
     /// Number of `:ok` operations with the value `false`, which count as failed.
     pub(crate) refused: usize,
-    /// Number of nil reads that were treated as having an unknown result.
-    pub(crate) nil_reads: usize,
+    /// Number of successful reads that have no value, not even nil.
+    pub(crate) missing_values: usize,
     /// Number of operations without a key in a history of `[key value]` pairs.
     pub(crate) keyless: usize,
     /// Number of events that name no process.
@@ -85,13 +85,6 @@ pub(crate) fn notes(repairs: &Repairs, order: Order) -> Vec<String> {
     if repairs.refused > 0 {
         let count = repairs.refused;
         notes.push(format!("{count} operation{} returned false, counted as failed", plural(count)));
-    }
-    if repairs.nil_reads > 0 {
-        let count = repairs.nil_reads;
-        notes.push(format!(
-            "{count} read{} of nil may have read anything (--strict: nothing was there)",
-            plural(count)
-        ));
     }
     notes
 }

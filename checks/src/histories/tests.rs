@@ -26,7 +26,7 @@ fn int(n: i64) -> Value {
 }
 
 #[test]
-fn knossos_drops_failures_and_takes_nil_for_anything() {
+fn knossos_drops_failures_and_a_read_of_nil_found_nothing() {
     let foreign = read(
         "; a comment\n[{:process 4, :type :invoke, :f :cas, :value [2 4]}\n {:process :nemesis :type :info :f :stop}
          {:process 4, :type :fail, :f :cas, :value [2 4]}
@@ -40,13 +40,13 @@ fn knossos_drops_failures_and_takes_nil_for_anything() {
         outcomes,
         [
             &Outcome::Failed(Reason::Unstated),
-            &Outcome::Unknown(Reason::Unstated),
+            &Outcome::Ok(Answer::Value(Value::Nil)),
             &Outcome::Ok(Answer::Value(int(7)))
         ]
     );
     let indexes: Vec<(u64, u64)> =
         foreign.history.entries.iter().map(|entry| (entry.invoked_index, entry.completed_index)).collect();
-    assert_eq!(indexes, [(0, 1), (2, u64::MAX), (4, 5)]);
+    assert_eq!(indexes, [(0, 1), (2, 3), (4, 5)]);
 }
 
 #[test]
@@ -105,7 +105,8 @@ fn transactions_of_elle_and_of_knossos() {
     assert_eq!(entries.len(), 4);
     assert_eq!(entries[0].outcome, Outcome::Failed(Reason::Unstated));
     assert_eq!((entries[0].invoked_index, entries[1].invoked_index), (0, 1));
-    let steps = vec![MicroOp::Read(x, Some(Value::Nil)), MicroOp::Read(y, None), MicroOp::Write(y, int(3))];
+    let empty = |key| MicroOp::Read(key, Some(Value::Nil));
+    let steps = vec![empty(x), empty(y), MicroOp::Write(y, int(3))];
     assert_eq!(entries[1].outcome, Outcome::Ok(Answer::Txn(steps)));
     assert_eq!(
         entries[2].operation.call,
@@ -457,7 +458,7 @@ fn usual_events() -> impl Strategy<Value = String> {
 proptest! {
     #[test]
     fn usual_events_read_as_if_they_were_unusual(text in usual_events(), nil_reads in 0..3usize) {
-        let nil_reads = [NilReads::AsTheFormat, NilReads::Anything, NilReads::Absent][nil_reads];
+        let nil_reads = [NilReads::AsWritten, NilReads::Anything, NilReads::Absent][nil_reads];
         let unusual = text.replace("{:process", "{ :process");
         for format in Format::ALL {
             let options = ReadOptions { format: Some(format), nil_reads };

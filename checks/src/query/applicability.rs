@@ -8,6 +8,7 @@ use super::workload::Workload as Invariant;
 use super::{CheckTarget, Level};
 use crate::consistency::linearizability::Model;
 use crate::consistency::transactions::Workload;
+use crate::consistency::weak::elements::elements_of;
 use crate::histories::{Method, ParsedHistory, as_written};
 
 /// An operation that the chosen model does not support.
@@ -49,11 +50,20 @@ impl super::Query {
             CheckTarget::Invariant(invariant, _) => (invariant.name(), invariant.operations()),
             CheckTarget::Maelstrom(checker) => checker.operations(),
         };
-        let entries = foreign.history.entries.iter();
-        let (operation, entry) = entries.enumerate().find(|(_, entry)| !self.supports(entry))?;
+        let (entries, is_of_sets) = (foreign.history.entries.iter(), self.is_of_sets(foreign));
+        let is_no_set = |entry: &Entry| {
+            is_of_sets
+                && entry.operation.call == Call::Read
+                && entry.value().is_some_and(|read| elements_of(read).is_none())
+        };
+        let (operation, entry) =
+            entries.enumerate().find(|(_, entry)| !self.supports(entry) || is_no_set(entry))?;
         let reason = match &entry.operation.call {
             Call::Txn(_) if matches!(self.subject, CheckTarget::Transactions(..)) => {
                 format!("{name} has no such step in a transaction; it has {has}")
+            }
+            Call::Read if let Some(value) = entry.value().filter(|_| is_of_sets) => {
+                format!("a read of a set returns a list, and this one returns {}", as_written(value))
             }
             Call::Insert(value) if self.is_of_counters() => {
                 format!("{name} adds whole numbers, and this operation adds {}", as_written(value))
@@ -65,6 +75,13 @@ impl super::Query {
             }
         };
         Some(UnsupportedOperation { operation, reason })
+    }
+
+    /// Returns whether the checker judges elements, and would skip a read that returns no list.
+    fn is_of_sets(&self, foreign: &ParsedHistory) -> bool {
+        let inserts = |entry: &Entry| matches!(entry.operation.call, Call::Insert(_));
+        matches!(self.subject, CheckTarget::SetFull(_) | CheckTarget::Invariant(Invariant::Durability, _))
+            && foreign.history.entries.iter().any(inserts)
     }
 
     fn is_of_counters(&self) -> bool {

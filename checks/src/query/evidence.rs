@@ -1,6 +1,6 @@
 //! The evidence that each model needs for a pass.
 
-use sim_core::{Call, Entry, History, MicroOp, Value};
+use sim_core::{Answer, Call, Entry, History, MicroOp, Outcome, Value};
 
 use super::dispatch::{CheckTarget, Level};
 use super::maelstrom::Checker;
@@ -8,7 +8,6 @@ use super::workload::{Bounds, Workload};
 use crate::consistency::linearizability::Model;
 use crate::consistency::vacuity::{freshness_vacuity, linearizability_vacuity, session_vacuity};
 use crate::histories::key_names::NamedHistory;
-use crate::verdict::Verdict;
 
 /// Returns why no checker should run, because the history has no results.
 pub(super) fn without_results(subject: &CheckTarget, history: &History) -> Option<&'static str> {
@@ -19,33 +18,64 @@ pub(super) fn without_results(subject: &CheckTarget, history: &History) -> Optio
     let reads =
         |entry: &&Entry| matches!(&entry.operation.call, Call::Txn(steps) if steps.iter().any(is_read));
     let mut reading = history.entries.iter().filter(reads).peekable();
+    let is_result = |step: &MicroOp| matches!(step, MicroOp::Read(_, Some(_)));
+    let has_result = |entry: &Entry| matches!(&entry.outcome, Outcome::Ok(Answer::Txn(steps)) if steps.iter().any(is_result));
     if history.entries.is_empty() {
         Some("there are no operations of clients")
     } else if !history.entries.iter().any(Entry::is_ok) {
         Some("no operation ended ok with a result to check")
     } else if is_register && looking.peek().is_some() && !looking.any(Entry::is_ok) {
-        Some("no read says what it saw; --strict takes nil for an empty register")
-    } else if reading.peek().is_some() && !reading.any(Entry::is_ok) {
-        Some("no transaction that reads ended ok")
+        Some("no read ended ok with a result")
+    } else if reading.peek().is_some() && !reading.any(has_result) {
+        Some("no transaction that reads ended ok with a result")
     } else {
         None
     }
 }
 
-/// Returns a note for a pass of a history in which nothing changed the state.
-pub(super) fn idle_note(verdict: &Verdict, history: &History) -> Option<String> {
-    let is_idle = |entry: &Entry| match &entry.operation.call {
-        Call::Dequeue | Call::Pop => entry.value().is_none_or(|value| *value == Value::Nil),
-        call => call.is_read_only() || entry.is_failed(),
+/// Returns the evidence that a pass of any model lacks. A system that stores nothing must not pass because its writes time out.
+pub(super) fn of_changes(subject: &CheckTarget, history: &History, initial: &Value) -> Option<&'static str> {
+    let is_empty = |value: &Value| {
+        value == initial
+            || matches!(value, Value::Nil | Value::Int(0) | Value::Bool(false))
+            || *value == Value::List(Vec::new())
     };
-    (*verdict == Verdict::Pass && history.entries.iter().all(is_idle))
-        .then(|| "no writes, so all reads show the initial state".to_owned())
+    let shows_change = |entry: &Entry| match (&entry.operation.call, &entry.outcome) {
+        (_, Outcome::Ok(Answer::Txn(steps))) => steps.iter().any(|step| match step {
+            MicroOp::Read(_, value) => value.as_ref().is_some_and(|value| !is_empty(value)),
+            MicroOp::Write(..) | MicroOp::Append(..) => true,
+        }),
+        (Call::Read | Call::Contains(_) | Call::Cas { .. } | Call::Dequeue | Call::Pop, _) => {
+            entry.value().is_some_and(|value| !is_empty(value))
+        }
+        _ => entry.is_ok(),
+    };
+    let mut acquirers = history
+        .entries
+        .iter()
+        .filter(|entry| entry.operation.call == Call::Acquire)
+        .map(|entry| entry.process);
+    if !history.entries.iter().any(shows_change) {
+        Some("no write succeeded, and no read saw one; find out why the writes do not complete")
+    } else if matches!(subject, CheckTarget::Objects(Model::Mutex, _))
+        && acquirers.next().is_some_and(|first| acquirers.all(|other| other == first))
+    {
+        Some("only one process asked for the lock; add another")
+    } else {
+        None
+    }
 }
 
-/// Returns the evidence that a pass of `level` lacks. Linearizability also judges reads of the initial state.
+/// Returns the evidence that a pass of `level` lacks.
 pub(super) fn of_level(level: Level, named: NamedHistory<'_>) -> Option<&'static str> {
     match level {
-        Level::Linearizable => linearizability_vacuity(named.history),
+        // A refused attempt to take a lock has no result, but tests the lock.
+        Level::Linearizable
+            if named.history.entries.iter().any(|entry| entry.operation.call == Call::Acquire) =>
+        {
+            linearizability_vacuity(named.history)
+        }
+        Level::Linearizable => linearizability_vacuity(named.history).or_else(|| named.order_vacuity()),
         Level::Session(guarantee) => session_vacuity(named.history, guarantee),
         Level::Sequential | Level::CausalMemory | Level::Isolation(_) | Level::Unordered(..) => {
             named.order_vacuity()
@@ -62,6 +92,7 @@ pub(super) fn of_workload(
     match workload {
         Workload::CounterBounds | Workload::LongFork | Workload::WriteSkew => named.order_vacuity(),
         Workload::Staleness => freshness_vacuity(named.history),
+        Workload::Bank if is_idle(named.history) => Some("no money moved; add transfers to the workload"),
         Workload::Bank if bounds.total.is_none() => {
             let reads =
                 |entry: &&Entry| entry.is_ok() && !matches!(entry.operation.call, Call::Invoke { .. });
@@ -75,6 +106,14 @@ pub(super) fn of_workload(
         | Workload::Delivery
         | Workload::Effects => None,
     }
+}
+
+/// Returns whether a history has no update that may have taken effect, and all its reads have the same result.
+fn is_idle(history: &History) -> bool {
+    let others: Vec<&Entry> = history.entries.iter().filter(|entry| !entry.is_failed()).collect();
+    let mut results = others.iter().filter(|entry| entry.is_ok()).map(|entry| &entry.outcome);
+    others.iter().all(|entry| entry.operation.call.is_read_only())
+        && results.next().is_some_and(|first| results.all(|other| other == first))
 }
 
 /// Like [`of_workload`], for the checkers of Maelstrom's workloads.

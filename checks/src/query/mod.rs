@@ -5,6 +5,7 @@
 mod applicability;
 mod catalogue;
 mod dispatch;
+mod doubts;
 pub mod each_model;
 mod evidence;
 pub mod infer;
@@ -197,9 +198,19 @@ impl Query {
         }
     }
 
-    /// Checks a history.
+    /// Checks a history. The verdict is unknown if a gap in its file could reverse it.
     #[must_use]
     pub fn ask<'a>(&self, foreign: &'a ParsedHistory) -> PendingResult<'a> {
+        let mut pending = self.judge(foreign);
+        let unchanged = || evidence::of_changes(&self.subject, &foreign.history, &pending.options.initial);
+        let missing = (pending.word() == "pass").then(unchanged).flatten().map(nothing_to_check);
+        if let Some(reason) = missing.or_else(|| doubts::objection(self, foreign, pending.word())) {
+            pending.inner = Inner::Done(Box::new(QueryResult::from(Verdict::Unknown(reason))));
+        }
+        pending
+    }
+
+    fn judge<'a>(&self, foreign: &'a ParsedHistory) -> PendingResult<'a> {
         let options = self.options(foreign);
         let (history, initial) = (&foreign.history, options.initial.clone());
         let named = NamedHistory::new(history, &foreign.keys);
@@ -269,7 +280,6 @@ impl Query {
             }
         }
         answer.verdict = unless_vacuous(answer.verdict, || evidence::of_workload(invariant, bounds, named));
-        answer.notes.extend(evidence::idle_note(&answer.verdict, named.history));
         if answer.verdict.is_fail() && invariant.is_by_key() {
             answer.notes.extend(keys::violated(named.history, &foreign.keys, |part| {
                 invariant.judge(NamedHistory::new(part, &foreign.keys), initial, bounds).is_fail()
@@ -330,7 +340,6 @@ fn check_levels<'a>(
         }
     }
     let mut answer = QueryResult::from(worst);
-    answer.notes.extend(evidence::idle_note(&answer.verdict, history));
     if levels.contains(&Level::Isolation(Causal)) && !levels.contains(&Level::CausalMemory) {
         answer.notes.push(
             "causal tests causal convergence; causal-memory lets each process order concurrent writes itself"

@@ -27,7 +27,9 @@ fn a_stale_read_is_not_linearizable_but_sequential() {
 
 #[test]
 fn the_initial_value_is_the_formats_or_the_askers() {
-    let text = "{:process 1 :type :invoke :f :read :value nil}{:process 1 :type :ok :f :read :value 7}";
+    let text = "{:process 1 :type :invoke :f :read :value nil}{:process 1 :type :ok :f :read :value 7}
+        {:process 1 :type :invoke :f :write :value 1}{:process 1 :type :ok :f :write :value 1}
+        {:process 1 :type :invoke :f :read :value nil}{:process 1 :type :ok :f :read :value 1}";
     let words = QueryArgs { model: "cas-register", ..QueryArgs::default() };
     assert_eq!(ask(text, &words), "fail");
     let initial = Some(read_value("7").expect("a value"));
@@ -319,8 +321,8 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 400, ..ProptestConfig::default() })]
 
     #[test]
-    fn what_values_decide_a_search_decides_alike(text in several_registers(), strict in any::<bool>()) {
-        let nil_reads = if strict { NilReads::Absent } else { NilReads::AsTheFormat };
+    fn what_values_decide_a_search_decides_alike(text in several_registers(), is_knossos in any::<bool>()) {
+        let nil_reads = if is_knossos { NilReads::Anything } else { NilReads::AsWritten };
         let options = ReadOptions { nil_reads, ..ReadOptions::default() };
         let foreign = read_bytes("test", text.as_bytes(), &options).expect("a history");
         let question = Query::new(&QueryArgs { model: "multi-register", ..QueryArgs::default() }).expect("a question");

@@ -1,7 +1,7 @@
 //! The workloads that check a single invariant, such as `bank` or `staleness`, with their command-line names and
 //! parameters.
 
-use sim_core::{Call, SimDuration, Value};
+use sim_core::{Answer, Call, MicroOp, Outcome, SimDuration, Value};
 
 use crate::consistency::weak::{convergence, durability, lost_update, staleness};
 use crate::consistency::workloads::bank::{self, Bank};
@@ -195,9 +195,28 @@ impl Workload {
                 staleness::check(named, bound, initial)
             }
             Workload::Durability => durability::check(named, settle, initial),
-            Workload::Updates => lost_update::check(named, settle, initial),
+            Workload::Updates => match lost_update::check(named, settle, initial) {
+                Verdict::Pass => vanished(named, settle, initial).unwrap_or(Verdict::Pass),
+                other => other,
+            },
             Workload::Delivery => delivery::check(named, settle, None),
             Workload::Effects => effects::check(named, settle, false),
         }
     }
+}
+
+/// Returns the failure of a history in which a settled key is empty again. The search for lost updates is content once any
+/// settled read has seen a write.
+fn vanished(named: NamedHistory<'_>, settle: SimDuration, initial: &Value) -> Option<Verdict> {
+    let finds_nothing = |index: &usize| {
+        let entry = &named.history.entries[*index];
+        match &entry.outcome {
+            Outcome::Ok(Answer::Txn(steps)) => {
+                steps.iter().any(|step| matches!(step, MicroOp::Read(_, Some(Value::Nil))))
+            }
+            _ => entry.operation.call == Call::Read && entry.value() == Some(&Value::Nil),
+        }
+    };
+    let verdict = durability::check(named, settle, initial);
+    matches!(&verdict, Verdict::Fail(witness) if witness.entries.iter().any(finds_nothing)).then_some(verdict)
 }

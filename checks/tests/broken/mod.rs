@@ -173,6 +173,7 @@ fn with_query<T>(name: &str, history: History, ask: fn(&Query, &ParsedHistory) -
         keys: KeyNames::default(),
         ours: true,
         blank: false,
+        doubts: Vec::new(),
     };
     assert_eq!(question.misfit(&foreign), None, "{name}");
     ask(&question, &foreign)

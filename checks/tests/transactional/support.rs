@@ -18,7 +18,14 @@ impl Draws {
 }
 
 pub fn parsed(history: History) -> ParsedHistory {
-    ParsedHistory { history, format: Format::JsonLines, keys: KeyNames::default(), ours: true, blank: false }
+    ParsedHistory {
+        history,
+        format: Format::JsonLines,
+        keys: KeyNames::default(),
+        ours: true,
+        blank: false,
+        doubts: Vec::new(),
+    }
 }
 
 /// Judges a history as `squall check` does. An empty `consistency` selects the model's default.

@@ -151,7 +151,8 @@ fn only_operations_of_registers_are_judged() {
         asked("queue", "", Some(Value::Int(1)), &both("enqueue", "1"))
             .contains("cannot have the initial value 1")
     );
-    assert_eq!(asked("queue", "", Some(Value::List(vec![Value::Int(4)])), &both("dequeue", "4")), "pass");
+    let after_initial = both("enqueue", "1") + &both("dequeue", "4");
+    assert_eq!(asked("queue", "", Some(Value::List(vec![Value::Int(4)])), &after_initial), "pass");
     // A consistency level given as the model implies registers.
     assert_eq!(asked("causal", "", None, &(both("write", "1") + &both("read", "1"))), "pass");
     // A transactional read of nil observed the initial state.

@@ -125,7 +125,14 @@ pub fn ask(record: &Record, args: &QueryArgs<'_>, restate: impl FnMut(&mut Entry
     let mut history = record.history.clone();
     history.entries.iter_mut().for_each(restate);
     let keys = KeyNames::of_run(record.clients.len());
-    let parsed = ParsedHistory { history, format: Format::JepsenEdn, keys, ours: true, blank: false };
+    let parsed = ParsedHistory {
+        history,
+        format: Format::JepsenEdn,
+        keys,
+        ours: true,
+        blank: false,
+        doubts: Vec::new(),
+    };
     Query::new(args).map_or_else(Verdict::Unknown, |query| query.ask(&parsed).answer().verdict)
 }
 

@@ -3,7 +3,6 @@
 
 use checks::histories::{FileDetails, ParsedHistory};
 use checks::query::{Bounds, Query, QueryArgs, infer};
-use sim_core::Value;
 
 use super::CheckArgs;
 use super::store::Store;
@@ -37,7 +36,7 @@ impl ModelChoice {
     pub fn named(model: &str, args: &CheckArgs) -> Result<ModelChoice, String> {
         let words = QueryArgs {
             model,
-            initial: args.initial.clone().or(args.strict.then_some(Value::Nil)),
+            initial: args.initial.clone(),
             consistency: &args.consistency,
             anomalies: &args.anomalies,
             assume: &args.assume,

@@ -57,10 +57,10 @@ pub struct CheckArgs {
     /// 0 or "" if a read returned that value before it was written; rw-register: nil]
     #[arg(long, value_parser = read_value)]
     pub initial: Option<sim_core::Value>,
-    /// Take a read of nil literally: the register was empty. Registers start at nil unless --initial sets another value
-    /// [default: a read of nil may have returned anything, as in Knossos]
-    #[arg(long)]
-    pub strict: bool,
+    /// Meaning of a successful read of nil or without a value: absent (it found nothing), or anything (its result is
+    /// unknown, as in Knossos) [default: nil is absent; a read without a value is judged both ways]
+    #[arg(long, value_name = "MEANING", value_parser = nil_reads)]
+    pub nil_reads: Option<NilReads>,
     /// Consistency models to check, such as linearizable,sequential,causal or strict-serializable,snapshot-isolation.
     /// causal tests causal convergence; causal-memory lets each process order concurrent writes itself
     /// [default: linearizable, or strict-serializable]
@@ -116,6 +116,14 @@ fn format(text: &str) -> Result<FormatArg, String> {
     text.parse().map(|format| FormatArg(Some(format))).map_err(|reason: String| format!("{reason}, auto"))
 }
 
+fn nil_reads(text: &str) -> Result<NilReads, String> {
+    match text.to_lowercase().as_str() {
+        "absent" => Ok(NilReads::Absent),
+        "anything" => Ok(NilReads::Anything),
+        _ => Err("expected absent or anything".to_owned()),
+    }
+}
+
 /// Lowercases a `--model` argument, because all model names are lowercase.
 fn lowercase(text: &str) -> Result<String, Infallible> {
     Ok(text.to_lowercase())
@@ -148,7 +156,6 @@ impl Interpretation {
     fn new(
         ModelChoice { model, question, .. }: &ModelChoice,
         reading: &Reading,
-        args: &CheckArgs,
         bytes: &[u8],
         options: &ReadOptions,
     ) -> Interpretation {
@@ -168,8 +175,7 @@ impl Interpretation {
             ));
         }
         let clients: BTreeSet<u32> = foreign.history.entries.iter().map(|entry| entry.process).collect();
-        let start = question.start(foreign).map(|(start, assumed)| (start, assumed && !args.strict));
-        Interpretation { clients: clients.len(), start, notes }
+        Interpretation { clients: clients.len(), start: question.start(foreign), notes }
     }
 
     /// Prints a one-line summary of the parsed history to standard error, then a line per note.
@@ -280,8 +286,7 @@ fn check_file(
     timings: &mut Timings,
 ) -> anyhow::Result<Outcome> {
     let start = Instant::now();
-    let nil_reads = if args.strict { NilReads::Absent } else { NilReads::AsTheFormat };
-    let options = ReadOptions { format: args.format.0, nil_reads };
+    let options = ReadOptions { format: args.format.0, nil_reads: args.nil_reads.unwrap_or_default() };
     let name = file.display().to_string();
     if file.is_dir() {
         anyhow::bail!(FileError::new(
@@ -313,7 +318,7 @@ fn check_file(
         let number = if line.is_none() { format!(" (operation {operation})") } else { String::new() };
         anyhow::bail!(FileError { file: name, line, reason: format!("{reason}{number}") });
     }
-    let understood = Interpretation::new(&choice, &reading, args, &bytes, &options);
+    let understood = Interpretation::new(&choice, &reading, &bytes, &options);
     if foreign.history.entries.is_empty() {
         say!("{name}: no client operations found; nothing to check");
     }

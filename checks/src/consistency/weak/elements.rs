@@ -107,13 +107,22 @@ type Whole<'h> = (usize, Table<&'h Value, ()>);
 /// A `Contains` query: its history index and its result.
 type Single = (usize, bool);
 
+/// Returns the elements that a read of a set has returned, or `None` if its result is no set. Nil is the empty set.
+pub(crate) fn elements_of(read: &Value) -> Option<&[Value]> {
+    match read {
+        Value::List(items) => Some(items),
+        Value::Nil => Some(&[]),
+        _ => None,
+    }
+}
+
 impl<'h> SetReads<'h> {
     fn new(history: &'h History) -> SetReads<'h> {
         let mut reads = SetReads { whole: Table::default(), single: Table::default() };
         for (i, entry) in history.entries.iter().enumerate().filter(|(_, entry)| entry.is_ok()) {
             let key = entry.operation.key;
             match (&entry.operation.call, entry.value()) {
-                (Call::Read, Some(Value::List(items))) => {
+                (Call::Read, Some(read)) if let Some(items) = elements_of(read) => {
                     let items = items.iter().map(|item| (item, ())).collect();
                     reads.whole.entry(key).or_default().push((i, items));
                 }

@@ -18,7 +18,7 @@ pub(crate) mod ambiguity;
 mod causal_memory;
 pub mod convergence;
 pub mod durability;
-mod elements;
+pub(crate) mod elements;
 pub mod isolation;
 pub mod lost_update;
 pub(crate) mod lost_writes;

@@ -7,6 +7,7 @@
 use serde::Serialize;
 use sim_core::{Call, Entry, History, Key, Value};
 
+use crate::consistency::weak::elements::elements_of;
 use crate::histories::key_names::format_instant;
 use crate::intern::Table;
 use crate::verdict::{Verdict, Witness, WitnessEdge};
@@ -116,7 +117,7 @@ fn collect<'h>(
                     element.learn(entry.completed_index, i);
                 }
             }
-            (Call::Read, Some(Value::List(items))) => {
+            (Call::Read, Some(read)) if let Some(items) = elements_of(read) => {
                 let ranks = reads.entry(key).or_default();
                 let rank = ranks.len() as u32;
                 ranks.push(i);

@@ -1,6 +1,6 @@
 //! Converts a completion event into an operation's outcome, by the conventions of the file's format.
 
-use sim_core::{Answer, Call, Entry, Outcome, Reason, Time, Value};
+use sim_core::{Answer, Call, Entry, MicroOp, Outcome, Reason, Time, Value};
 
 use crate::histories::Format;
 use crate::histories::calls::{self, Payload};
@@ -52,6 +52,16 @@ pub(crate) fn apply_completion(
     Ok(())
 }
 
+/// Returns whether an event is the success of a call that returns a value, but has none. A program that omits empty fields
+/// writes that for nil, and so does one that logs results under another name.
+#[inline]
+pub(crate) fn lacks_result(call: &Call, event: &Event) -> bool {
+    event.payload == Payload::Absent
+        && event.kind == Some(Kind::Ok)
+        && event.answer.is_none()
+        && matches!(call, Call::Read | Call::Dequeue | Call::Pop)
+}
+
 /// Interprets `:fail` in Porcupine's etcd logs. A compare-and-set without an error saw a different value. Timeouts and
 /// failed reads have unknown outcomes.
 fn etcd_failure(call: &Call, reason: Reason, has_error: bool) -> Outcome {
@@ -69,6 +79,9 @@ fn ok_outcome(entry: &mut Entry, event: &mut Event, dialect: Dialect) -> Outcome
         return Outcome::Ok(Answer::Value(answer.into_value()));
     }
     let call = &mut entry.operation.call;
+    if dialect.missing_is_anything && lacks_result(call, event) {
+        return Outcome::Unknown(Reason::Unstated);
+    }
     if !dialect.is_native
         && let Payload::Plain(Datum::Bool(is_done)) = event.payload
         && calls::has_success_flag(call)
@@ -79,7 +92,16 @@ fn ok_outcome(entry: &mut Entry, event: &mut Event, dialect: Dialect) -> Outcome
         };
     }
     let reported = match std::mem::take(&mut event.payload) {
-        Payload::Steps(steps) => return Outcome::Ok(Answer::Txn(steps)),
+        Payload::Steps(mut steps) => {
+            if !dialect.is_native && !dialect.nil_is_anything {
+                steps.iter_mut().for_each(found_nothing);
+            }
+            return Outcome::Ok(Answer::Txn(steps));
+        }
+        // A transaction that does not repeat its steps has made its writes, and its reads have unknown results.
+        Payload::Absent | Payload::Plain(Datum::Nil) if let Call::Txn(steps) = call => {
+            return Outcome::Ok(Answer::Txn(steps.clone()));
+        }
         Payload::Absent | Payload::Plain(Datum::Nil) => Value::Nil,
         reported => {
             if dialect.format == Format::JepsenEdn && !dialect.is_native {
@@ -98,5 +120,15 @@ fn ok_outcome(entry: &mut Entry, event: &mut Event, dialect: Dialect) -> Outcome
     if dialect.nil_is_anything && reported == Value::Nil && *call == Call::Read {
         return Outcome::Unknown(Reason::Unstated);
     }
+    if !dialect.is_native && matches!(call, Call::Contains(_)) && !matches!(reported, Value::Bool(_)) {
+        return Outcome::Unknown(Reason::Unstated);
+    }
     Outcome::Ok(Answer::Value(calls::answer(call, reported)))
+}
+
+/// Makes a `:read` step of nil, which the parsers leave without a result, a read of an empty key.
+fn found_nothing(step: &mut MicroOp) {
+    if let MicroOp::Read(_, result @ None) = step {
+        *result = Some(Value::Nil);
+    }
 }

@@ -29,7 +29,7 @@ use super::method::Method;
 use super::repairs::Repairs;
 use super::syntax::scan::ParseError;
 use super::syntax::value::Datum;
-use completion::apply_completion;
+use completion::{apply_completion, lacks_result};
 use missing_process::MissingProcess;
 use order::{OrderTracker, SortField};
 use pending::Clients;
@@ -197,10 +197,9 @@ impl HistoryBuilder {
             ));
         }
         let entry = &mut self.entries[index];
+        self.repairs.missing_values += usize::from(lacks_result(&entry.operation.call, event));
         apply_completion(entry, event, kind, position, self.dialect)?;
-        let is_refused = entry.is_failed();
-        self.repairs.refused += usize::from(kind == Kind::Ok && is_refused);
-        self.repairs.nil_reads += usize::from(kind == Kind::Ok && !entry.is_ok() && !is_refused);
+        self.repairs.refused += usize::from(kind == Kind::Ok && entry.is_failed());
         Ok(())
     }
 
@@ -273,6 +272,7 @@ impl HistoryBuilder {
         };
         let mut entry = pending_entry(process, Operation { key, call });
         let position = self.next_position(event, kind != Kind::Info);
+        self.repairs.missing_values += usize::from(lacks_result(&entry.operation.call, event));
         apply_completion(&mut entry, event, kind, position, self.dialect)?;
         self.orphans.push(entry);
         if let Some((_, orphans)) = &mut self.offsets {

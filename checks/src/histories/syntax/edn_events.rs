@@ -368,7 +368,7 @@ impl FromStepName for MicroOp {
             b"w" | b"write" => Some(MicroOp::Write(key, value?)),
             // As in Elle, `[:r x]` and `[:r x nil]` both mean that the key was empty.
             b"r" => Some(MicroOp::Read(key, Some(value.unwrap_or_default()))),
-            // In Knossos' multi-register, a read of nil means that the result is unknown.
+            // In Knossos' multi-register, a read of nil has an unknown result. The dialect decides that later.
             b"read" => Some(MicroOp::Read(key, value.filter(|value| *value != Value::Nil))),
             _ => None,
         }

@@ -175,6 +175,7 @@ fn timed(subject: &Subject, length: usize) -> Result<(f64, &'static str), String
         keys: KeyNames::default(),
         ours: true,
         blank: false,
+        doubts: Vec::new(),
     };
     let runs = if length <= 10_000 { 5 } else { 2 };
     Ok(millis(runs, || question.ask(&foreign).word()))
