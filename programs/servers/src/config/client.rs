@@ -124,7 +124,7 @@ pub struct Exchange {
     #[serde(default)]
     pub ok: Option<String>,
     /// Expression that is true if an operation that did not succeed has no effect. Otherwise its outcome is unknown.
-    /// Default: the error is one for which the protocol promises that.
+    /// Default: the protocol promises that for the error, and no earlier part of the request can have taken effect.
     #[serde(default)]
     pub failed: Option<String>,
 }

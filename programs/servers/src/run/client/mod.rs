@@ -7,6 +7,7 @@ mod postgres;
 mod program;
 mod protocol;
 mod redis;
+mod sql;
 
 use std::net::Ipv4Addr;
 

@@ -15,6 +15,7 @@ use mysql_common::proto::codec::PacketCodec;
 use serde_json::{Value as Json, json};
 
 use super::protocol::{Protocol, Response};
+use super::sql;
 use crate::template;
 
 /// The errors after which a statement has no effect: a row that changed since the snapshot, a duplicate key, a lock's
@@ -56,7 +57,7 @@ pub(super) struct Mysql {
     results: Vec<Vec<Json>>,
     /// The number and the message of the first error.
     error: Option<(u16, String)>,
-    /// Whether a statement of this request has ended outside a transaction.
+    /// Whether a statement of this request may have made changes that a rollback does not undo.
     may_have_committed: bool,
 }
 
@@ -164,9 +165,11 @@ impl Mysql {
 
     fn end_statement<K: OkPacketKind>(&mut self, packet: &[u8]) -> Parsed<Option<bool>> {
         let ok: OkPacketDeserializer<'_, K> = ParseBuf(packet).parse(CAPABILITIES)?;
-        let status = ok.into_inner().status_flags();
+        let ok = ok.into_inner();
+        let status = ok.status_flags();
         let is_idle = !status.contains(StatusFlags::SERVER_STATUS_IN_TRANS);
-        self.may_have_committed |= is_idle && self.error.is_none();
+        // After an error, this is the `ROLLBACK`. It warns if it has left changes in a table without transactions.
+        self.may_have_committed |= if self.error.is_none() { is_idle } else { ok.warnings() > 0 };
         self.awaited = Awaited::Result;
         Ok((!status.contains(StatusFlags::SERVER_MORE_RESULTS_EXISTS)).then_some(is_idle))
     }
@@ -179,6 +182,7 @@ impl Protocol for Mysql {
     }
 
     fn encode(&mut self, text: &str) -> Result<Vec<u8>, String> {
+        self.may_have_committed = commits_unseen(text);
         self.query(text).map_err(|error| error.to_string())?;
         Ok(self.take_follow_up())
     }
@@ -207,6 +211,16 @@ impl Protocol for Mysql {
     }
 }
 
+/// Returns whether a request may commit without leaving a transaction at the end of a statement: in a procedure, with
+/// `COMMIT AND CHAIN`, or with a statement that commits implicitly before it begins a transaction or fails.
+fn commits_unseen(text: &str) -> bool {
+    const IMPLICIT: [&str; 8] = ["BEGIN", "START", "CREATE", "ALTER", "DROP", "RENAME", "TRUNCATE", "TABLES"];
+    let commits = |(index, word): (usize, &String)| {
+        ["CALL", "CHAIN", "ATOMIC"].contains(&word.as_str()) || index > 0 && IMPLICIT.contains(&word.as_str())
+    };
+    sql::words(text).iter().enumerate().any(commits)
+}
+
 fn columns(packet: &[u8]) -> Option<Json> {
     let (mut rest, mut row) = (ParseBuf(packet), Vec::new());
     while let Some(&first) = rest.0.first() {
@@ -233,7 +247,7 @@ fn describe(packet: &[u8]) -> Parsed<(u16, String)> {
 mod tests {
     use serde_json::json;
 
-    use super::{Mysql, Protocol, Response};
+    use super::{Mysql, Protocol, Response, commits_unseen};
 
     const BEGUN: &[u8] = b"\0\0\0\x09\0\0\0";
     const COMMITTED: &[u8] = b"\0\0\0\x0a\0\0\0";
@@ -276,6 +290,20 @@ mod tests {
             let response = deliver(&mut mysql, 1, &[IDLE]).unwrap().unwrap();
             assert_eq!((response.is_definite, response.is_reusable), (is_definite, true));
         }
+    }
+
+    #[test]
+    fn some_commits_and_changes_do_not_show_in_the_status() {
+        for request in
+            ["CALL put(1)", "BEGIN; INSERT …; COMMIT AND CHAIN; INSERT …", "BEGIN; INSERT …; begin; INSERT …"]
+        {
+            assert!(commits_unseen(request), "{request}");
+        }
+        assert!(!commits_unseen("START TRANSACTION; INSERT …; COMMIT"));
+        let mut mysql = asked();
+        assert!(deliver(&mut mysql, 1, &[BEGUN, DEADLOCK]).unwrap().is_none());
+        let with_warning = b"\0\0\0\x02\0\x01\0";
+        assert!(!deliver(&mut mysql, 1, &[with_warning]).unwrap().unwrap().is_definite);
     }
 
     #[test]

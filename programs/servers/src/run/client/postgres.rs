@@ -9,11 +9,15 @@ use postgres_protocol::message::frontend;
 use serde_json::{Value as Json, json};
 
 use super::protocol::{Protocol, Response};
+use super::sql;
 use crate::template;
 
 /// The SQLSTATEs after which a transaction has no effect: a serialization failure, a deadlock, a lock's timeout,
 /// a duplicate key, and a read-only server.
 const ROLLBACKS: [&str; 5] = ["40001", "40P01", "55P03", "23505", "25006"];
+
+/// The tags of the statements that end a transaction and keep its changes. `END` and `COMMIT AND CHAIN` have the first.
+const COMMITS: [&str; 3] = ["COMMIT", "PREPARE TRANSACTION", "COMMIT PREPARED"];
 
 pub(super) struct Postgres {
     parameters: [(&'static str, String); 3],
@@ -23,6 +27,8 @@ pub(super) struct Postgres {
     error: Option<(String, String)>,
     /// Whether the last request has left a failed transaction open.
     needs_rollback: bool,
+    /// Whether a statement of this request may have made changes that its error does not undo.
+    may_have_committed: bool,
 }
 
 impl Postgres {
@@ -35,6 +41,7 @@ impl Postgres {
             results: Vec::new(),
             error: None,
             needs_rollback: false,
+            may_have_committed: false,
         }
     }
 
@@ -47,6 +54,7 @@ impl Postgres {
                     let row = columns(&row)?;
                     self.results.last_mut().into_iter().for_each(|rows| rows.push(row.clone()));
                 }
+                Message::CommandComplete(body) => self.may_have_committed |= COMMITS.contains(&body.tag()?),
                 Message::ErrorResponse(body) if self.error.is_none() => self.error = Some(describe(&body)?),
                 Message::AuthenticationCleartextPassword
                 | Message::AuthenticationMd5Password(_)
@@ -73,6 +81,7 @@ impl Protocol for Postgres {
     }
 
     fn encode(&mut self, text: &str) -> Result<Vec<u8>, String> {
+        self.may_have_committed = runs_procedure(text);
         let (mut bytes, first) = (BytesMut::new(), if self.needs_rollback { "ROLLBACK;" } else { "" });
         frontend::query(&format!("{first}{text}"), &mut bytes).map_err(|error| error.to_string())?;
         Ok(bytes.into())
@@ -90,12 +99,21 @@ impl Protocol for Postgres {
         let code = error.as_ref().map(|(code, _)| code.as_str());
         Ok(Some(Response {
             fields: template::variables(json!({ "rows": results.last(), "results": results, "error": code })),
-            is_definite: code.is_some_and(|code| ROLLBACKS.contains(&code)),
+            is_definite: !self.may_have_committed && code.is_some_and(|code| ROLLBACKS.contains(&code)),
             is_absence: false,
             is_reusable: matches!(status, Some(b'I' | b'E')),
             error: error.map(|(code, message)| format!("{message} ({code})")),
         }))
     }
+}
+
+/// Returns whether a request may have a `CALL` or a `DO` block. The server does not report the commits within them.
+fn runs_procedure(text: &str) -> bool {
+    let words = sql::words(text);
+    // `ON CONFLICT` and rules have a `DO` too.
+    let is_block =
+        |pair: &[String]| pair[0] == "DO" && !["UPDATE", "NOTHING", "INSTEAD", "ALSO"].contains(&&*pair[1]);
+    words.iter().any(|word| word == "CALL") || words.windows(2).any(is_block)
 }
 
 fn columns(row: &DataRowBody) -> io::Result<Json> {
@@ -111,4 +129,36 @@ fn describe(body: &ErrorResponseBody) -> io::Result<(String, String)> {
         })
     };
     Ok((field(b'C')?, field(b'M')?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Postgres, Protocol};
+
+    fn message(kind: u8, body: &str) -> Vec<u8> {
+        [&[kind][..], &(body.len() as u32 + 4).to_be_bytes(), body.as_bytes()].concat()
+    }
+
+    #[test]
+    fn a_duplicate_key_is_definite_only_if_nothing_has_committed() {
+        let mut postgres = Postgres::new("postgres", "postgres", "serializable");
+        for (request, tags, is_definite) in [
+            ("BEGIN; INSERT …; COMMIT; INSERT …", &["BEGIN", "INSERT 0 1", "COMMIT"][..], false),
+            ("INSERT … ON CONFLICT (id) DO UPDATE SET val = 1; INSERT …", &["INSERT 0 1"], true),
+            ("BEGIN; INSERT …; PREPARE TRANSACTION 'a'; INSERT …", &["BEGIN", "PREPARE TRANSACTION"], false),
+            ("BEGIN; INSERT …; ROLLBACK; INSERT …", &["BEGIN", "INSERT 0 1", "ROLLBACK"], true),
+            ("call put(1)", &[], false),
+            ("DO $$ BEGIN INSERT …; COMMIT; INSERT …; END $$", &[], false),
+            ("BEGIN; INSERT …; COMMIT", &["BEGIN", "INSERT 0 1"], true),
+        ] {
+            postgres.encode(request).unwrap();
+            let mut wire: Vec<u8> = tags.iter().flat_map(|tag| message(b'C', &format!("{tag}\0"))).collect();
+            wire.extend([message(b'E', "C23505\0Mduplicate key\0\0"), message(b'Z', "I")].concat());
+            assert_eq!(
+                postgres.decode(&mut wire, false).unwrap().unwrap().is_definite,
+                is_definite,
+                "{request}"
+            );
+        }
+    }
 }

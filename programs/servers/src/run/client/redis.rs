@@ -25,29 +25,30 @@ const REFUSALS: [&str; 11] = [
 
 #[derive(Default)]
 pub(super) struct Redis {
-    commands: usize,
+    /// The name of each command of the request, in upper case.
+    commands: Vec<String>,
     replies: Vec<OwnedFrame>,
 }
 
 impl Protocol for Redis {
     fn encode(&mut self, text: &str) -> Result<Vec<u8>, String> {
         let mut bytes = Vec::new();
-        self.commands = 0;
+        self.commands.clear();
         for line in text.lines().filter(|line| !line.trim().is_empty()) {
             let words = shlex::split(line).ok_or_else(|| format!("a quote is not closed in `{line}`"))?;
+            self.commands.push(words.first().map_or_else(String::new, |name| name.to_uppercase()));
             let frame = OwnedFrame::Array(
                 words.into_iter().map(|word| OwnedFrame::BulkString(word.into())).collect(),
             );
             let start = bytes.len();
             bytes.resize(start + frame.encode_len(false), 0);
             encode(&mut bytes[start..], &frame, false).map_err(|error| error.to_string())?;
-            self.commands += 1;
         }
-        if self.commands == 0 { Err("a request has no command".into()) } else { Ok(bytes) }
+        if self.commands.is_empty() { Err("a request has no command".into()) } else { Ok(bytes) }
     }
 
     fn decode(&mut self, input: &mut Vec<u8>, _: bool) -> Result<Option<Response>, String> {
-        while self.replies.len() < self.commands {
+        while self.replies.len() < self.commands.len() {
             let parsed = decode(input).map_err(|_| "the reply is not in Redis' protocol")?;
             let Some((frame, length)) = parsed else { return Ok(None) };
             input.drain(..length);
@@ -55,21 +56,37 @@ impl Protocol for Redis {
         }
         let frames = std::mem::take(&mut self.replies);
         let error = frames.iter().find_map(first_error);
-        // A script may have written before it met such an error, and the message then names the script.
-        let is_refusal = |frame: &OwnedFrame| matches!(frame, OwnedFrame::Error(text) if !text.contains("script") && REFUSALS.contains(&code(text)));
-        let is_aborted = matches!(frames.last(), Some(OwnedFrame::Error(text)) if code(text) == "EXECABORT");
         let replies: Vec<Json> = frames.iter().map(to_json).collect();
         Ok(Some(Response {
             fields: template::variables(
                 json!({ "reply": replies.last(), "replies": replies, "error": error }),
             ),
-            is_definite: is_aborted || frames.iter().all(is_refusal),
+            is_definite: has_no_effect(&self.commands, &frames),
             is_absence: false,
             // The master may be another by now.
             is_reusable: error.is_none(),
             error,
         }))
     }
+}
+
+/// Returns whether the replies show that no command of a request has changed data.
+fn has_no_effect(commands: &[String], replies: &[OwnedFrame]) -> bool {
+    let mut is_queueing = false;
+    for (command, reply) in commands.iter().zip(replies) {
+        match (command.as_str(), reply) {
+            ("MULTI", OwnedFrame::SimpleString(_)) => is_queueing = true,
+            // A watched key has changed if `EXEC` returns null.
+            ("EXEC", OwnedFrame::Null) | ("DISCARD", _) => is_queueing = false,
+            ("EXEC", OwnedFrame::Error(text)) if code(text) == "EXECABORT" => is_queueing = false,
+            ("WATCH" | "UNWATCH", _) => {}
+            (name, _) if is_queueing && name != "EXEC" => {}
+            // A script may have written before it met such an error, and the message then names the script.
+            (_, OwnedFrame::Error(text)) if !text.contains("script") && REFUSALS.contains(&code(text)) => {}
+            _ => return false,
+        }
+    }
+    true
 }
 
 fn code(error: &str) -> &str {
@@ -110,6 +127,12 @@ mod tests {
         assert!(is_definite("SET a 1", "-READONLY You can't write\r\n"));
         assert!(is_definite("MULTI\nSET a 1\nEXEC", "+OK\r\n-READONLY no\r\n-EXECABORT discarded\r\n"));
         assert!(!is_definite("SET a 1\nSET b 1", "+OK\r\n-OOM no\r\n"));
+        let aborted = "+OK\r\n+OK\r\n-ERR unknown command\r\n-EXECABORT discarded\r\n";
+        assert!(is_definite("WATCH a\nmulti\nSTE a 1\nexec", aborted));
+        assert!(!is_definite("SET a 1\nMULTI\nSTE a 1\nEXEC", aborted));
+        let twice = format!("+OK\r\n+QUEUED\r\n*1\r\n+OK\r\n{aborted}");
+        assert!(!is_definite("MULTI\nSET a 1\nEXEC\nWATCH a\nMULTI\nSTE a 1\nEXEC", &twice));
+        assert!(!is_definite("MULTI\nSET a 1\nEXEC", "-LOADING\r\n+OK\r\n-ERR EXEC without MULTI\r\n"));
         assert!(!is_definite("SET a 1", "-ERR something\r\n"));
     }
 }
