@@ -34,13 +34,12 @@ fn node_name(record: &Record, node: Peer) -> String {
 fn windows(record: &Record, names: &[String]) -> BTreeMap<(Time, usize), Vec<Option<i64>>> {
     let mut rows: BTreeMap<(Time, usize), Vec<Option<i64>>> = BTreeMap::new();
     for (column, name) in names.iter().enumerate() {
-        let is_state =
-            [Series::Breaker, Series::OpenHosts].iter().any(|series| series.subject_in(name).is_some());
+        let is_count = Series::is_count(name);
         for measure in measures_named(record, name) {
             let row =
                 rows.entry((measure.at, measure.node.index())).or_insert_with(|| vec![None; names.len()]);
-            // Each place from which a node calls on an edge has its own measure.
-            let join = |known: i64| if is_state { known.max(measure.value) } else { known + measure.value };
+            // Each place from which a node calls on an edge has its own measure, and so has each of its processes.
+            let join = |known: i64| if is_count { known + measure.value } else { known.max(measure.value) };
             row[column] = Some(row[column].map_or(measure.value, join));
         }
     }

@@ -1,6 +1,7 @@
 //! Tests that run the whole library. A debug build takes a sample, and the release check runs all of it:
 //! `cargo test --release --test sweeps`.
 
+mod counts;
 mod determinism;
 mod duplicates;
 mod knobs;

@@ -80,7 +80,7 @@ pub fn measure(record: &Record, phases: &Phases, load: Range<Time>) -> Measured 
     services::entry_points::measure(record, in_flight, Outlook::AsSeen, metrics);
     critical_path::measure(record, metrics);
     replicas::staleness::measure(record, metrics);
-    replicas::anomalies::measure(record, metrics);
+    replicas::anomalies::measure(record, &mut measured);
     replicas::convergence::measure(record, &mut measured);
     replicas::visibility::measure(record, &mut measured);
     if let Some(unfinished) = walk.unfinished(record) {
@@ -254,7 +254,9 @@ pub const IDENTITIES: &[&str] = &[
     "declared_dead",
     "effect",
     "error_ppb",
+    sim_core::records::series::EXTRA_ATTEMPTS,
     "handled",
+    crate::consistency::weak::reported_losses::INCOMPLETE,
     "lost_write_ns",
     messaging::projection::MEASURE,
     "quorum_outgoing_voter",

@@ -12,7 +12,7 @@ use sim_core::records::series::Series;
 use sim_core::{Entry, Outcome, Reason, SimDuration, Time};
 
 use crate::metric::leaderless;
-use crate::metric::services::{edges, measures_named, service_of};
+use crate::metric::services::{edges, measures_named, service_of, window};
 use crate::properties::bounds::{Budget, Goal, budget_over, counted_operations, misses};
 
 /// Planned work that may cause failed operations, such as the replacement of an instance.
@@ -276,11 +276,7 @@ impl Reasons {
             shed.map(|measure| (measure.at, MissReason::Shed(service_of(record, measure.node).to_string()))),
         );
         windows.sort();
-        let mut ends: Vec<Time> =
-            measures_named(record, "requests").iter().map(|measure| measure.at).collect();
-        ends.sort();
-        let gaps = ends.windows(2).map(|pair| pair[1].since(pair[0]));
-        let window = gaps.filter(|gap| *gap > SimDuration::ms(1)).min().unwrap_or_default();
+        let window = SimDuration(window(record).unwrap_or(0));
         Reasons { leaderless: leaderless(record), windows, window }
     }
 

@@ -182,6 +182,12 @@ pub trait AuditProbe<N: Node> {
 
     /// Returns the facts at the end of a run: the work that remains, and the contents of the stores.
     fn final_facts(&self, nodes: LiveNodes<'_, '_, N>, at: Time) -> Vec<Fact>;
+
+    /// Returns the requests that may have taken effect, as [`Fact`] numbers them. It needs no recorded facts.
+    fn applied_requests(&self, nodes: LiveNodes<'_, '_, N>) -> Vec<u64>;
+
+    /// Returns whether [`Model::survivors`] can miss a loss, because a later write of the same key hides it.
+    fn hides_losses(&self) -> bool;
 }
 
 /// Nodes that count events themselves.

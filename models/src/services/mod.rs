@@ -338,6 +338,14 @@ impl AuditProbe<ServiceNode> for Service {
         audit::contract(self)
     }
 
+    fn applied_requests(&self, nodes: LiveNodes<'_, '_, ServiceNode>) -> Vec<u64> {
+        node::applied::requests(nodes.map(|(_, node)| node))
+    }
+
+    fn hides_losses(&self) -> bool {
+        self.stores.values().any(|store| !store.model.lists_its_log())
+    }
+
     fn audited_groups(&self, cluster: &Cluster) -> Vec<NodeGroup<NodePlan>> {
         Service { is_audited: true, ..self.clone() }.groups(cluster)
     }

@@ -68,8 +68,9 @@ pub(super) fn write_metrics(
         // End the load phase at the end of the window, so that rates and outages exclude the time after it.
         let mut phases = phases(&run.loaded.scenario);
         phases.stop_at = phases.stop_at.min(run.until);
-        for (metric, value) in metric::compute(record, &phases).iter().filter(|(_, value)| value.is_finite())
-        {
+        let mut metrics = metric::compute(record, &phases);
+        metrics.retain(|metric, value| value.is_finite() && run.loaded.scenario.has_metric(metric));
+        for (metric, value) in &metrics {
             writeln!(out, "{name}{{{run_label},name=\"{}\"}} {value}{suffix}", escaped(metric))?;
         }
     }

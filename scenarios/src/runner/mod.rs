@@ -132,8 +132,9 @@ impl Outcome {
             verdicts::program::excuse_refusals(&record, &mut checks);
             return Outcome { as_expected: is_expected, ..Outcome::cut_short(record, checks) };
         }
-        let Measured { metrics, upper_bounds, unfinished } =
+        let Measured { mut metrics, upper_bounds, unfinished } =
             metric::measure(&record, &verdicts::phases(scenario), verdicts::load_interval(scenario));
+        metrics.retain(|name, _| scenario.has_metric(name));
         record.expand_last_reads();
         let mut caveats = caveats::of_run(scenario, &record, unfinished);
         let mut checks = Vec::new();

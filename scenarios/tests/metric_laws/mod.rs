@@ -1,5 +1,6 @@
 //! Properties that the metrics of every model must satisfy, with regression cases.
 
+mod counts;
 mod declared;
 mod pairs;
 mod unended;

@@ -3,6 +3,7 @@
 
 use crate::clients::middleware::OperationTokens;
 use crate::nodes::consistency_level::ConsistencyLevel;
+use crate::records::history::{Outcome, Reason};
 use crate::types::peer::Peer;
 use crate::types::time::{SimDuration, Time};
 use crate::types::value::{Key, Operation};
@@ -120,6 +121,10 @@ impl Op {
     #[inline]
     pub(crate) fn may_have_applied(&self) -> bool {
         self.in_doubt != 0 && !self.is_read_only
+    }
+    /// Returns the outcome of an operation that ends without success. It is definite only if every attempt had no effect.
+    pub(crate) fn failure(&self, reason: Reason) -> Outcome {
+        if self.may_have_applied() { Outcome::Unknown(reason) } else { Outcome::Failed(reason) }
     }
 
     /// Returns whether the operation follows a redirect at once. It always does if the redirect leads from a contact to a

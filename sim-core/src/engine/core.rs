@@ -75,6 +75,8 @@ pub(super) struct Counts {
     pub(super) fingerprint: Fingerprint,
     pub(super) marks: NameMap<MarkTally>,
     pub(super) measures: NameMap<Vec<Measure>>,
+    /// The results of `NodeHooks::last_samples`. Their times may lie ahead, so they join `measures` at the end.
+    pub(super) last_samples: Vec<(&'static str, Measure)>,
     /// Number of operation invocations and completions so far.
     pub(super) history_events: u64,
 }

@@ -1,10 +1,13 @@
 //! The end of a run: closes pending operations and returns the record.
 
-use crate::engine::erased::AnyObserver;
+use std::collections::BTreeSet;
+
+use crate::engine::erased::{AnyObserver, Injector};
 use crate::engine::nodes::dispatch::EngineNode;
 use crate::engine::{Core, World};
 use crate::records::history::{Outcome, Reason};
-use crate::records::{MarkSpan, Record};
+use crate::records::{MarkSpan, Measure, Record};
+use crate::types::peer::Peer;
 use crate::types::time::Time;
 
 impl<N: EngineNode> World<N> {
@@ -33,11 +36,43 @@ impl<N: EngineNode> World<N> {
     #[must_use]
     pub fn into_record(mut self) -> Record {
         self.injector(&mut AnyObserver::none()).mark_unnoticed_faults();
+        self.injector(&mut AnyObserver::none()).collect_all_last_samples();
         self.core.finish()
     }
 }
 
+impl Injector<'_> {
+    /// Keeps the samples that a node has not recorded when its process or the run ends.
+    pub(super) fn collect_last_samples(&mut self, node: Peer, is_run_end: bool) {
+        let Some(samples) = self.slots.take_last_samples(node, self.core.now, is_run_end) else { return };
+        let at = self.core.now + samples.due_in;
+        let measures = samples.values.into_iter().map(|(name, value)| (name, Measure { at, node, value }));
+        self.core.counts.last_samples.extend(measures);
+    }
+
+    fn collect_all_last_samples(&mut self) {
+        for node in self.core.nodes() {
+            self.collect_last_samples(node, true);
+        }
+    }
+}
+
 impl Core {
+    /// Adds the nodes' last samples to their measures, which stay in time order.
+    fn merge_last_samples(&mut self) {
+        let mut unsorted = BTreeSet::new();
+        for (name, sample) in std::mem::take(&mut self.counts.last_samples) {
+            let (series, at) = (self.counts.measures.entry(name), sample.at.min(self.now));
+            if series.last().is_some_and(|last| last.at > at) {
+                unsorted.insert(name);
+            }
+            series.push(Measure { at, ..sample });
+        }
+        for name in unsorted {
+            self.counts.measures.entry(name).sort_by_key(|sample| sample.at);
+        }
+    }
+
     fn finish(&mut self) -> Record {
         for op in self.clients.pending() {
             let maybe_applied = op.may_have_applied();
@@ -50,6 +85,7 @@ impl Core {
                 (entry.completed, entry.completed_index) = (self.now, index);
             }
         }
+        self.merge_last_samples();
         let mut record = std::mem::take(&mut self.record);
         record.measures.extend(std::mem::take(&mut self.counts.measures).into_owned());
         self.record_overrides(&mut record);

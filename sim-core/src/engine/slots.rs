@@ -8,6 +8,7 @@ use crate::env::cpu::Processor;
 use crate::env::disk::Disk;
 use crate::env::random::Rng;
 use crate::nodes::context::ChanceFaults;
+use crate::nodes::hooks::LastSamples;
 use crate::records::debug_format::humanize;
 use crate::types::peer::Peer;
 use crate::types::time::Time;
@@ -64,6 +65,8 @@ pub(super) trait AnySlots {
     fn is_up(&self, node: Peer) -> bool;
     /// Returns [`Node::progress`](crate::Node::progress), or 0 for a node that is down.
     fn progress(&self, node: Peer) -> u64;
+    /// Calls the hook `last_samples` of a node that is up.
+    fn take_last_samples(&mut self, node: Peer, now: Time, is_run_end: bool) -> Option<LastSamples>;
     /// Drops the node's state, timers and tasks. Returns false if the node was down.
     fn kill(&mut self, node: Peer) -> bool;
     fn hardware(&self, node: Peer) -> Option<&Hardware>;
@@ -128,6 +131,12 @@ impl<N: EngineNode> AnySlots for Vec<Slot<N>> {
 
     fn progress(&self, node: Peer) -> u64 {
         self[node.index()].state.as_ref().map_or(0, EngineNode::progress)
+    }
+
+    fn take_last_samples(&mut self, node: Peer, now: Time, is_run_end: bool) -> Option<LastSamples> {
+        let slot = &mut self[node.index()];
+        let now = slot.hardware().map_or(now, |hardware| hardware.clock.monotonic(now));
+        slot.state.as_mut()?.take_last_samples(now, is_run_end)
     }
 
     fn kill(&mut self, node: Peer) -> bool {

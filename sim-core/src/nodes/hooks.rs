@@ -46,8 +46,20 @@ pub struct NodeHooks<N: Node> {
     /// Called when `Context::delegated_faults` has changed. Returns a timer, which fires at once.
     pub on_delegated_fault: fn(&mut N) -> Option<N::Timer>,
 
+    /// Returns the samples that the node has not recorded yet, because their reporting interval is still open. Called with
+    /// the node's clock when its process ends, and with `true` when the run ends. The call is not an event.
+    pub last_samples: fn(&mut N, Time, bool) -> Option<LastSamples>,
+
     /// Estimates the bytes of the node's queues, for the memory limit. It must not depend on the allocator.
     pub heap_bytes: fn(&N) -> usize,
+}
+
+/// The result of [`NodeHooks::last_samples`].
+pub struct LastSamples {
+    /// The time until their interval ends. The samples get the time of that end, or of the run's end if it is earlier.
+    pub due_in: SimDuration,
+    /// The name and the value of each sample.
+    pub values: Vec<(&'static str, i64)>,
 }
 
 impl<N: Node> NodeHooks<N> {
@@ -72,6 +84,7 @@ impl<N: Node> NodeHooks<N> {
         on_silence: |_, _, _, _, _| None,
         has_machine: false,
         on_delegated_fault: |_| None,
+        last_samples: |_, _, _| None,
         heap_bytes: |_| 0,
     };
 

@@ -72,7 +72,8 @@ pub enum Reply {
     /// This attempt had no effect and never will, because the node is overloaded, shutting down or does not support the
     /// call.
     Rejected,
-    /// The operation definitely failed and must not be retried, as with an aborted transaction.
+    /// This attempt definitely failed and must not be retried, as with an aborted transaction. The operation's outcome is
+    /// still unknown if another attempt may have taken effect.
     Failed(Reason),
     /// The operation succeeded. The session must send the token with its next request for this key.
     Told(Answer, Token),

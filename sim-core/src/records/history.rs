@@ -64,7 +64,8 @@ pub struct Entry {
     /// Position of the invocation among all invocations and completions in the history. Orders events that have the
     /// same time.
     pub invoked_index: u64,
-    /// Time of the completion. [`Time::NEVER`] if the operation is pending or its outcome is unknown.
+    /// Time of the completion. [`Time::NEVER`] if the operation is pending or its outcome is unknown, unless a
+    /// service graph replied with an error to an operation that took effect.
     pub completed: Time,
     /// Position of the completion, counted like `invoked_index`. `u64::MAX` if there is none.
     pub completed_index: u64,

@@ -1,6 +1,10 @@
 //! Measures that exist once for each edge, pool or subscription. A record stores each under a name such as
 //! `calls web→db`, which only this module writes and reads.
 
+/// The measure of a user node's attempts minus its calls. A retry or a hedge adds one, and a call that is never sent
+/// subtracts one.
+pub const EXTRA_ATTEMPTS: &str = "extra_attempts";
+
 /// What a measure says about its subject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Series {
@@ -96,6 +100,15 @@ impl Series {
     #[must_use]
     pub fn ends_of(edge: &str) -> Option<(&str, &str)> {
         edge.split_once('→')
+    }
+
+    /// Returns whether a service graph's measure `name` counts the events of a window, so that its samples add up.
+    #[must_use]
+    pub fn is_count(name: &str) -> bool {
+        use Series::{Abandoned, Attempts, Calls, Degraded, Failures, WaitTimeouts};
+        let counts = [Calls, Attempts, Failures, Degraded, Abandoned, WaitTimeouts];
+        ["requests", "errors", "turned away", "taken back"].contains(&name)
+            || counts.iter().any(|series| series.subject_in(name).is_some())
     }
 
     /// Returns whether the measure `name` belongs to an edge, a pool or a lock, or is a subscription's lag.

@@ -7,6 +7,7 @@
 mod consumed;
 mod durable;
 mod effects;
+pub mod failures;
 mod own_writes;
 mod versions;
 

@@ -12,6 +12,9 @@ use crate::intern::Table;
 /// latency.
 pub(crate) const MEASURE: &str = "lost_write_ns";
 
+/// Name of an empty measure that says that the run may have lost more writes than it lists.
+pub(crate) const INCOMPLETE: &str = "lost_writes_incomplete";
+
 /// A write as `((process, sequence number), invoked, completed)`.
 pub type Write = ((u32, u32), Time, Time);
 
@@ -39,6 +42,18 @@ pub fn store(record: &mut Record, lost: impl Iterator<Item = Write>) {
 /// Stores the acknowledged writes that are not among the survivors.
 pub fn store_missing(record: &mut Record, acknowledged: Vec<Write>, survivors: &BTreeSet<(u32, u32)>) {
     store(record, acknowledged.into_iter().filter(|(write, ..)| !survivors.contains(write)));
+}
+
+/// Notes that the stored losses, if there are any, may not be all.
+pub fn mark_incomplete(record: &mut Record) {
+    if record.measures.get(MEASURE).is_some_and(|lost| !lost.is_empty()) {
+        record.measures.insert(INCOMPLETE.to_string(), Vec::new());
+    }
+}
+
+/// Returns whether the stored losses may not be all.
+pub(crate) fn is_incomplete(record: &Record) -> bool {
+    record.measures.contains_key(INCOMPLETE)
 }
 
 /// Returns the invocation and acknowledgement time of each lost write, or `None` if the model does not report lost

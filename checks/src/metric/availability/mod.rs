@@ -13,11 +13,13 @@ pub(crate) mod sustained;
 use std::ops::Range;
 
 use sim_core::records::Record;
+use sim_core::records::series::EXTRA_ATTEMPTS;
 use sim_core::{Entry, Time};
 
 use crate::metric::declaration::{Kind, Quantity, Scope, Unit};
 use crate::metric::descriptor::Declared;
 use crate::metric::scan::HistoryScan;
+use crate::metric::services::measures_named;
 use crate::metric::unfinished::Outlook;
 use crate::metric::{Metrics, Phases, share_of};
 use in_flight::InFlight;
@@ -33,7 +35,7 @@ pub(super) const METRICS: &[Declared] = &[
     OPERATIONS.neutral("operations", "operations that clients invoked"),
     OPERATIONS.more("operations_ok", "operations that succeeded"),
     OPERATIONS.less("operations_failed", "operations that certainly did not take effect"),
-    OPERATIONS.less("operations_unknown", "operations with an unknown outcome"),
+    OPERATIONS.less("operations_unknown", "operations that did not succeed, but may have taken effect"),
     OPERATIONS.neutral(
         "operations_in_flight",
         "operations that the end of the run cut off while a reply was still likely",
@@ -53,7 +55,10 @@ pub(super) const METRICS: &[Declared] = &[
         "throughput_per_s",
         "successful operations per second, from the start of the first clients until the last are done",
     ),
-    ATTEMPTS.less("attempts_per_operation", "mean number of a client's attempts per operation; for the retries of a service graph, see `amplification_<edge>`"),
+    ATTEMPTS.less(
+        "attempts_per_operation",
+        "mean number of attempts that clients or users sent for an operation, with retries and hedges",
+    ),
 ];
 
 /// Records the availability metrics and returns the number of successful operations.
@@ -89,7 +94,9 @@ pub(super) fn measure(
     if load_seconds > 0.0 {
         metrics.insert("throughput_per_s".into(), ok as f64 / load_seconds);
     }
-    metrics.insert("attempts_per_operation".into(), walk.attempts as f64 / count);
+    let extra: i64 = measures_named(record, EXTRA_ATTEMPTS).iter().map(|sample| sample.value).sum();
+    metrics
+        .insert("attempts_per_operation".into(), walk.attempts.saturating_add_signed(extra) as f64 / count);
     ok
 }
 

@@ -12,12 +12,13 @@ use sim_core::records::{Injection, Record};
 use sim_core::{Call, Entry, Key, SimDuration, Time, Value};
 
 use crate::consistency::weak::lost_writes::{Version, Writers, classify_writes, older, writers};
-use crate::consistency::weak::reported_losses::stored;
+use crate::consistency::weak::reported_losses::{is_incomplete, stored};
 use crate::intern::Table;
 use crate::metric::availability::leadership::elections;
 use crate::metric::declaration::{Kind, Quantity, Unended, Unit};
 use crate::metric::descriptor::Declared;
 use crate::metric::phases::fault_phases;
+use crate::metric::unfinished::Measured;
 use crate::metric::{Metrics, elections_won};
 
 const WINDOW: Quantity = Quantity::new(Kind::Consistency, Unit::Milliseconds(Unended::Impossible));
@@ -54,8 +55,8 @@ struct Source {
     is_certain: bool,
 }
 
-pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
-    let entries = &record.history.entries;
+pub(crate) fn measure(record: &Record, measured: &mut Measured) {
+    let (entries, metrics) = (&record.history.entries, &mut measured.metrics);
     let logged = stored(record).map(Lost::from_log);
     let mut calls = entries.iter().map(|entry| &entry.operation.call);
     // Any call other than a read, a write or a delete rules these metrics out, so the search ends there too.
@@ -71,7 +72,7 @@ pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
     if let Some(writers) = writers.as_ref().filter(|_| has_reads) {
         sessions(record, writers, metrics);
     }
-    lost.iter().for_each(|lost| lost.count(record, metrics));
+    lost.iter().for_each(|lost| lost.count(record, measured));
 }
 
 /// Returns the invocation time of each write that the metric `lost_writes` counts, if the run shows them.
@@ -114,7 +115,9 @@ impl Lost {
         (!fates.is_empty()).then_some(Lost { all, judged: Some(judged) })
     }
 
-    fn count(&self, record: &Record, metrics: &mut Metrics) {
+    /// Records the counts. Without a log, a later write of the same key hides a loss, so a count is a lower bound.
+    fn count(&self, record: &Record, measured: &mut Measured) {
+        let is_exact = self.judged.is_none() && !is_incomplete(record);
         let mut put = |name: String, from: Time, to: Time| {
             let is_in = |at: &Time| (from..to).contains(at);
             let lost = self.all.iter().filter(|(invoked, _)| is_in(invoked)).count();
@@ -124,7 +127,7 @@ impl Lost {
                 writes.peek().is_some() && writes.all(|(_, is_judged)| *is_judged)
             };
             if lost > 0 || self.judged.as_ref().is_none_or(is_complete) {
-                metrics.insert(name, lost as f64);
+                measured.put(&name, lost as f64, is_exact || lost == 0);
             }
         };
         put("lost_writes".into(), Time::ZERO, Time::NEVER);
@@ -223,7 +226,7 @@ mod tests {
     };
 
     use super::{longest_loss, measure};
-    use crate::metric::Metrics;
+    use crate::metric::unfinished::Measured;
 
     /// Counts anomalies. An operation is (process, start, end, call): `w5` writes, `d` deletes, `r5` reads, `r-` reads nothing.
     /// `held` lists intervals in which all replicas had the given values.
@@ -260,8 +263,10 @@ mod tests {
                 until: Time::ZERO + SimDuration::ms(*until),
             });
         }
-        let mut metrics = Metrics::new();
-        measure(&record, &mut metrics);
+        let mut measured = Measured::default();
+        measure(&record, &mut measured);
+        let Measured { metrics, upper_bounds, .. } = measured;
+        assert_eq!(upper_bounds.contains_key("lost_writes"), metrics.get("lost_writes") > Some(&0.0));
         (metrics.get("session_anomalies").copied(), metrics.get("lost_writes").copied())
     }
 

@@ -110,16 +110,27 @@ pub fn measures_named<'a>(record: &'a Record, name: &str) -> &'a [Measure] {
 }
 
 /// Returns the median interval between the reports of one node, in nanoseconds. Pauses and clock faults shift single
-/// reports.
+/// reports, and the end of the run cuts the last interval short.
 #[must_use]
 pub fn window(record: &Record) -> Option<u64> {
     let all = measures_named(record, "requests");
-    let node = all.first()?.node;
-    let times = all.iter().filter(|sample| sample.node == node).map(|sample| sample.at);
+    let first = all.first()?;
+    let is_whole = |sample: &&Measure| sample.node == first.node && sample.at != record.ended;
+    let times = std::iter::once(first).chain(all[1..].iter().filter(is_whole)).map(|sample| sample.at);
     let before = std::iter::once(Time::ZERO).chain(times.clone());
     let mut gaps: Vec<u64> = times.zip(before).map(|(at, before)| at.since(before).0).collect();
     let middle = (gaps.len() - 1) / 2;
     Some(*gaps.select_nth_unstable(middle).1).filter(|median| *median > 0)
+}
+
+/// Returns the end and the length of the window that a report at `at` describes. That is the nearest window, or the rest
+/// of a run that ends within one.
+#[must_use]
+pub fn window_at(at: Time, window_ns: u64, ended: Time) -> (Time, u64) {
+    match ended.0 % window_ns {
+        rest if at == ended && rest > 0 => (ended, rest),
+        _ => (Time(at.0.saturating_add(window_ns / 2) / window_ns * window_ns), window_ns),
+    }
 }
 
 /// Returns each edge as `("a→b", "a", "b")`.
@@ -215,6 +226,7 @@ fn services(record: &Record, load: LoadSpan) -> Vec<ServiceStats> {
 struct LoadSpan {
     last_invoked: Time,
     window_ns: u64,
+    ended: Time,
 }
 
 impl LoadSpan {
@@ -222,7 +234,8 @@ impl LoadSpan {
         let last_invoked = record.history.entries.iter().map(|entry| entry.invoked).max();
         LoadSpan {
             last_invoked: last_invoked.unwrap_or(record.ended).min(record.ended),
-            window_ns: window(record).unwrap_or(0),
+            window_ns: window(record).unwrap_or(1),
+            ended: record.ended,
         }
     }
 
@@ -231,13 +244,19 @@ impl LoadSpan {
         self.last_invoked.max(served_until(requests))
     }
 
-    /// Returns the mean over the first window and those whose middle comes by `until`.
+    /// Returns the mean over the first window and those whose middle comes by `until`, weighted by their lengths.
     fn mean(self, windows: &[Measure], until: Time, value: fn(i64) -> i64) -> Option<f64> {
-        let last = until.0.saturating_add(self.window_ns / 2).max(windows.first()?.at.0);
-        let loaded = windows.iter().filter(|measure| measure.at.0 <= last);
-        let (sum, count) =
-            loaded.fold((0, 0_u32), |(sum, count), measure| (sum + value(measure.value), count + 1));
-        Some(sum as f64 / f64::from(count))
+        let first = windows.first()?.at;
+        let (mut sum, mut weights) = (0.0, 0.0);
+        for measure in windows {
+            let (_, length) = window_at(measure.at, self.window_ns, self.ended);
+            if measure.at <= first || measure.at.0.saturating_sub(length / 2) <= until.0 {
+                let weight = length as f64 / self.window_ns as f64;
+                sum += value(measure.value) as f64 * weight;
+                weights += weight;
+            }
+        }
+        Some(sum / weights)
     }
 }
 

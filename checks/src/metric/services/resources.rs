@@ -10,7 +10,7 @@ use sim_core::records::Record;
 use sim_core::records::series::Series;
 use sim_core::{Peer, Time};
 
-use super::{measures_named, service_of, window};
+use super::{measures_named, service_of, window, window_at};
 
 /// The use of one pool or lock. Each series adds up the peaks of the service's instances in each window.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -70,7 +70,7 @@ fn totals(record: &Record, service: &str, measure: &str, window: u64) -> Vec<(Ti
     let mut peaks: BTreeMap<(Time, Peer), u64> = BTreeMap::new();
     for sample in measures_named(record, measure).iter().filter(|own| service_of(record, own.node) == service)
     {
-        let end = Time(sample.at.0.saturating_add(window / 2) / window * window);
+        let (end, _) = window_at(sample.at, window, record.ended);
         let peak = peaks.entry((end, sample.node)).or_default();
         *peak = sample.value.unsigned_abs().max(*peak);
     }

@@ -43,6 +43,10 @@ pub struct FinalState {
     pub survivors: Option<SurvivingWrites>,
     /// The result of the `AuditProbe`.
     pub facts: Vec<Fact>,
+    /// See `AuditProbe::applied_requests`.
+    pub applied_requests: Vec<u64>,
+    /// See `AuditProbe::hides_losses`.
+    pub hides_losses: bool,
     /// The result of the `TotalsProbe`.
     pub marks: Vec<(&'static str, u64)>,
     /// The result of the `ReadinessProbe`.
@@ -97,6 +101,8 @@ impl FinalState {
             facts: audit
                 .filter(|_| is_audited)
                 .map_or_else(Vec::new, |audit| audit.final_facts(&mut states.live(), at)),
+            applied_requests: audit.map_or_else(Vec::new, |audit| audit.applied_requests(&mut states.live())),
+            hides_losses: audit.is_some_and(|audit| audit.hides_losses()),
             marks: totals.map_or_else(Vec::new, |totals| totals.final_marks(&mut states.live())),
             unready: readiness.and_then(|probe| probe.unready(&mut states.live(), at)),
             open_messages: queues

@@ -1,6 +1,7 @@
 //! The node type of a service graph. It passes each event either to the code for its role (users, instance, proxy,
 //! topic, database, autoscaler or controller) or to the code that manages its outgoing calls.
 
+pub(crate) mod applied;
 mod connections;
 mod conservation;
 mod facts;
@@ -50,6 +51,8 @@ pub struct ServiceNode {
     /// Messages and timers buffered while the process is paused.
     pause_buffer: Vec<BufferedEvent>,
     guests: Option<Box<guests::Guests>>,
+    /// Start of the current metrics window.
+    window_began: Time,
 }
 
 // An explicit tag is cheaper to test than one in a niche.
@@ -81,6 +84,7 @@ impl Node for ServiceNode {
         locate_clients: Self::locate_clients,
         watches_machines: Self::watches_machines,
         on_silence: Self::on_silence,
+        last_samples: Self::last_samples,
         heap_bytes: Self::heap_bytes,
         ..NodeHooks::NONE
     };
@@ -114,7 +118,8 @@ impl Node for ServiceNode {
         let caller = Caller::new(&plan, part, ctx.me(), ctx.life());
         let guests = guests::Guests::new(&plan, ctx.me());
         let (plan, part) = (Some(Arc::clone(&config.plan)), config.part);
-        let mut node = ServiceNode { plan, part, caller, timers, role, pause_buffer: Vec::new(), guests };
+        let (pause_buffer, window_began) = (Vec::new(), ctx.now());
+        let mut node = ServiceNode { plan, part, caller, timers, role, pause_buffer, guests, window_began };
         node.handle_event(ctx, |node, plan, part, ctx| {
             if matches!(part.kind, PartKind::Users) {
                 plan.seed_flags(ctx.rng().peek(0));

@@ -153,6 +153,11 @@ impl Ledger {
         unit(key.wrapping_add(self.flag_seed.get().copied().unwrap_or(0)))
     }
 
+    /// Returns the requests that have had a side effect.
+    pub(in crate::services) fn requests(&self) -> Vec<u64> {
+        self.effects.lock().unwrap_or_else(PoisonError::into_inner).iter().copied().collect()
+    }
+
     /// Records a side effect. Returns whether it is the first for this request.
     pub fn record_effect(&self, request: u64) -> bool {
         self.effects.lock().unwrap_or_else(PoisonError::into_inner).insert(request)
@@ -264,6 +269,15 @@ impl Plan {
             user_location,
             zone_names: zones,
             client_zones: OnceLock::new(),
+        }
+    }
+}
+
+impl Plan {
+    /// Tells the database at the end of an edge, if there is one, that an attempt has succeeded at its caller.
+    pub(in crate::services) fn note_success(&self, edge: &PlanEdge, attempt: (Peer, u16, u64)) {
+        if let PartKind::Store(db) = &self.parts[usize::from(edge.to)].kind {
+            db.writes().receive(attempt);
         }
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::num::NonZeroU8;
 
+use super::metrics::Emit;
 use sim_core::policy::Outcome;
 use sim_core::{Peer, SimDuration, Time};
 
@@ -189,8 +190,8 @@ impl Listener {
     }
 
     /// Emits the largest number of connections in this metrics window.
-    pub(in crate::services) fn emit_metrics(&mut self, ctx: &mut Ctx<'_>) {
-        ctx.measure("connections", std::mem::take(&mut self.count_max).max(self.count()).into());
+    pub(in crate::services) fn emit_metrics(&mut self, emit: Emit<'_>) {
+        emit("connections", std::mem::take(&mut self.count_max).max(self.count()).into());
     }
 
     fn count(&self) -> u32 {

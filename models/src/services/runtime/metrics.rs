@@ -7,6 +7,9 @@
 
 use sim_core::{SimDuration, Time};
 
+/// Receives the name and the value of each sample of a window.
+pub(in crate::services) type Emit<'a> = &'a mut dyn FnMut(&'static str, i64);
+
 /// Request metrics (rate, errors, duration) of an instance in the current window.
 #[derive(Clone, Debug, Default)]
 pub(in crate::services) struct RequestMetrics {
@@ -32,6 +35,11 @@ impl RequestMetrics {
             return;
         }
         self.latencies_us.push(took.0 / 1_000);
+    }
+
+    /// Returns whether no request has ended in the current window.
+    pub(in crate::services) fn is_empty(&self) -> bool {
+        self.requests + self.rejected + self.cancelled == 0
     }
 
     /// Returns the number of requests that failed or were rejected in any window.

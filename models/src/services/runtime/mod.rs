@@ -5,7 +5,7 @@ pub mod caller;
 mod cpu_shares;
 pub(crate) mod database;
 pub(crate) mod listener;
-mod metrics;
+pub(super) mod metrics;
 pub(crate) mod platform;
 pub(crate) mod proxy;
 pub(crate) mod server;

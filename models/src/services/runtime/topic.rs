@@ -135,6 +135,7 @@ impl Topic {
             return false;
         }
         self.audit.published(baggage.request, ctx);
+        self.state.publishers().push(baggage.request);
         for number in 0..self.queues.len() {
             let queue = &mut self.queues[number];
             let queued = QueuedMessage {

@@ -1,7 +1,7 @@
 //! The entry nodes of a service graph, which turn client operations into calls.
 //!
-//! The reply gives the outcome as the user saw it, and does not say whether the call took effect downstream. Effects
-//! that must happen once are counted where they happen.
+//! The reply gives the outcome as the user saw it, and does not say whether the call took effect downstream. That is
+//! known only at the end of the run, from `node::applied`.
 
 use std::hint::cold_path;
 
@@ -21,6 +21,8 @@ pub(in crate::services) struct Users {
     free: Vec<u32>,
     request_count: u64,
     pub(in crate::services) red: RequestMetrics,
+    /// Attempts minus calls in earlier metrics windows.
+    pub(in crate::services) extra_attempts: i64,
 }
 
 struct Pending {

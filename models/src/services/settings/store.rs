@@ -140,6 +140,11 @@ impl Store {
         matches!(self, Store::Patroni(_) | Store::Sentinel(_) | Store::Etcd(_) | Store::ZooKeeper(_))
     }
 
+    /// Returns whether the model lists the writes in its log, so that every loss shows.
+    pub(in crate::services) fn lists_its_log(&self) -> bool {
+        matches!(self, Store::Replication(_) | Store::Patroni(_) | Store::Sentinel(_))
+    }
+
     pub(in crate::services) fn has_compare_and_set(&self) -> bool {
         self.offers(&Call::Cas { from: Value::Nil, to: Value::Int(1) })
     }

@@ -302,7 +302,7 @@ fn client_results(record: &Record, all: &mut Candidates) {
 /// Adds moments for the first failed operation, and for the first one after a fault.
 fn client_failures(record: &Record, all: &mut Candidates) {
     // Operations cut off by the end of the run are not failures.
-    let has_failed = |entry: &Entry| matches!(entry.outcome, Outcome::Failed(why) if why != Reason::EndOfRun);
+    let has_failed = |entry: &Entry| matches!(entry.outcome, Outcome::Failed(why) | Outcome::Unknown(why) if why != Reason::EndOfRun);
     let failed = record.history.entries.iter().zip(0..).filter(|(entry, _)| has_failed(entry));
     let ends = failed.map(|(entry, index)| (entry.completed, index));
     let first = |from: Time| ends.clone().filter(|(at, _)| (from..Time::NEVER).contains(at)).min();

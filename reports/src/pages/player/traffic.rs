@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use checks::metric::services::{SERVICE_MEASURES, window};
+use checks::metric::services::{SERVICE_MEASURES, window, window_at};
 use checks::stats::summary::select_percentile;
 use serde::Serialize;
 use sim_core::records::Record;
@@ -62,7 +62,9 @@ impl<'a> Traffic<'a> {
             }
         }
         // A sample describes the window before it, so it belongs to the bin of that window's middle.
-        let middle = |sample: &Measure| index(Time(sample.at.0.saturating_sub(window.unwrap_or(0) / 2)));
+        let length =
+            |sample: &Measure| window.map_or(0, |window| window_at(sample.at, window, record.ended).1);
+        let middle = |sample: &Measure| index(Time(sample.at.0.saturating_sub(length(sample) / 2)));
         let measures = record.measures.iter().filter(|(name, _)| is_of_services(name));
         let measures = measures.map(|(name, all)| (name.as_str(), by_node(all, bins, middle))).collect();
         let latency = latencies.into_iter().map(percentiles).collect();

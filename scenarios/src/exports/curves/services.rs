@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use checks::metric::services::resources::resources;
-use checks::metric::services::{edges, measures_named, service_of, window};
+use checks::metric::services::{edges, measures_named, service_of, window, window_at};
 use indexmap::IndexSet;
 use sim_core::records::Record;
 use sim_core::records::series::Series;
@@ -43,7 +43,8 @@ const OF_EDGES: [(Series, &str, Reduce); 4] = [
 ];
 
 pub(super) fn add(record: &Record, grid: &Grid, curves: &mut Curves) {
-    let Some(window) = window(record) else { return };
+    let Some(window_ns) = window(record) else { return };
+    let window = &|at| window_at(at, window_ns, record.ended);
     let reports = OF_SERVICES.iter().flat_map(|(measure, ..)| measures_named(record, measure));
     let nodes: BTreeSet<Peer> = reports.map(|report| report.node).collect();
     let services: IndexSet<&str> = nodes.into_iter().map(|node| service_of(record, node)).collect();
@@ -75,10 +76,9 @@ pub(super) fn add(record: &Record, grid: &Grid, curves: &mut Curves) {
     }
 }
 
-fn reduced(reports: &[Measure], reduce: Reduce, window_ns: u64, grid: &Grid) -> Values {
-    // Pauses and clock faults shift single reports, so each counts for the nearest window.
-    let nearest = |at: Time| Time(at.0.saturating_add(window_ns / 2) / window_ns * window_ns);
-    let samples = reports.iter().map(|report| (nearest(report.at), report.value as f64));
+/// Reduces the reports of each interval. `window` returns the end and the length of a report's window.
+fn reduced(reports: &[Measure], reduce: Reduce, window: &dyn Fn(Time) -> (Time, u64), grid: &Grid) -> Values {
+    let samples = reports.iter().map(|report| (window(report.at).0, report.value as f64));
     let each = |groups: Vec<Vec<f64>>, of: fn(&[f64]) -> Option<f64>, unit: f64| -> Values {
         groups.iter().map(|values| Some(of(values)? / unit)).collect()
     };
@@ -86,10 +86,12 @@ fn reduced(reports: &[Measure], reduce: Reduce, window_ns: u64, grid: &Grid) -> 
         Reduce::Max(unit) => each(grid.group_samples(samples), max, unit),
         Reduce::Mean(unit) => each(grid.group_samples(samples), mean, unit),
         Reduce::Rate => {
-            let mut sums: BTreeMap<Time, f64> = BTreeMap::new();
-            samples.for_each(|(at, count)| *sums.entry(at).or_default() += count);
-            let rates = sums.into_iter().map(|(at, sum)| (at, sum * 1e9 / window_ns as f64));
-            each(grid.group_samples(rates), mean, 1.0)
+            let lengths: BTreeMap<Time, u64> = reports.iter().map(|report| window(report.at)).collect();
+            let lengths = grid.group_samples(lengths.into_iter().map(|(end, length)| (end, length as f64)));
+            let rate = |(counts, lengths): (&Vec<f64>, &Vec<f64>)| {
+                (!counts.is_empty()).then(|| counts.iter().sum::<f64>() * 1e9 / lengths.iter().sum::<f64>())
+            };
+            grid.group_samples(samples).iter().zip(&lengths).map(rate).collect()
         }
     }
 }

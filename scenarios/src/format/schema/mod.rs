@@ -449,6 +449,12 @@ impl Scenario {
         self.checks.iter().chain(&self.demonstrates)
     }
 
+    /// Returns false for a metric that would mislead. Real processes compute in no simulated time, so they have no throughput.
+    pub(crate) fn has_metric(&self, name: &str) -> bool {
+        self.model.external().is_none()
+            || checks::metric::kind(name) != Some(checks::metric::declaration::Kind::Throughput)
+    }
+
     /// Returns whether the check with this name needs a verdict in only one run of an exploration.
     #[must_use]
     pub fn is_sometimes_check(&self, name: &str) -> bool {

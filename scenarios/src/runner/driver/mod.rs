@@ -10,6 +10,7 @@ pub(super) mod running;
 pub mod sharing;
 mod typed;
 
+use checks::consistency::audit::failures::reopen_applied_failures;
 use checks::consistency::weak::reported_losses;
 use models::interface::runnable::{Ending, Setup, StopTrigger, Watch};
 use models::interface::surviving_writes::{Acknowledged, SurvivingWrites};
@@ -95,13 +96,21 @@ fn complete_record(loaded: &ValidScenario, ending: Ending, sampler: ReplicaSampl
         record.set_cost(cost.unwrap_or(0.0) + machines.unwrap_or(0.0));
     }
     if let Some(SurvivingWrites { writes, acknowledged }) = last.survivors {
+        // A graph's database does not learn which acknowledgements have reached the nodes of another version.
+        let is_partial = acknowledged.is_some() && !scenario.cluster.versions.is_empty();
         let to_tuple = |acked: Acknowledged| (acked.write, acked.asked, acked.at);
         let acknowledged = acknowledged.map_or_else(
             || reported_losses::acknowledged(&record.history.entries),
             |acked| acked.into_iter().map(to_tuple).collect::<Vec<_>>(),
         );
-        reported_losses::store_missing(&mut record, acknowledged, &writes);
+        if !is_partial || acknowledged.iter().any(|(write, ..)| !writes.contains(write)) {
+            reported_losses::store_missing(&mut record, acknowledged, &writes);
+        }
+        if is_partial || last.hides_losses {
+            reported_losses::mark_incomplete(&mut record);
+        }
     }
+    reopen_applied_failures(&mut record.history, last.applied_requests);
     with_scenario_id(loaded, record)
 }
 

@@ -210,7 +210,10 @@ impl Core {
                 (policy::Outcome::Ok, Received::Answer(answer, from))
             }
             Reply::Done(answer) => (policy::Outcome::Ok, Received::Answer(answer, from)),
-            Reply::Failed(reason) if !is_listed => (policy::Outcome::Fatal, Received::Failure(reason, from)),
+            Reply::Failed(reason) if !is_listed => {
+                op.mark_no_effect(id.attempt);
+                (policy::Outcome::Fatal, Received::Failure(reason, from))
+            }
             Reply::Redirect(_) | Reply::Rejected | Reply::Reset | Reply::Failed(_) => {
                 if reply != Reply::Reset {
                     op.mark_no_effect(id.attempt);
@@ -293,7 +296,7 @@ impl Core {
             return self.end_operation(client, process, serial, end, Some(*from), observer);
         }
         if let (policy::Outcome::Fatal, Received::Failure(reason, from)) = (outcome, received) {
-            let end = Outcome::Failed(*reason);
+            let end = op.failure(*reason);
             return self.end_operation(client, process, serial, end, Some(*from), observer);
         }
         let reason = match outcome {
@@ -304,7 +307,7 @@ impl Core {
             policy::Outcome::Failed => Reason::Aborted,
             _ => Reason::Rejected,
         };
-        let end = if op.may_have_applied() { Outcome::Unknown(reason) } else { Outcome::Failed(reason) };
+        let end = op.failure(reason);
         if outcome.is_local() {
             self.counts.mark("held back by client");
         }

@@ -368,7 +368,7 @@ impl Core {
         let Some(op) = self.clients.op(client, process, serial) else { return ControlFlow::Continue(()) };
         op.between_attempts = true;
         let (number, attempt, tries, previous) = (op.number, op.attempt, op.tries, op.wait);
-        let outcome = if op.may_have_applied() { Outcome::Unknown(reason) } else { Outcome::Failed(reason) };
+        let outcome = op.failure(reason);
         if tries >= attempts || !self.clients.may_retry(client, process, serial, kind) {
             return self.end_operation(client, process, serial, outcome, None, observer);
         }

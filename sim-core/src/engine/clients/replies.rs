@@ -109,11 +109,13 @@ impl Core {
         match reply {
             Reply::Told(..) | Reply::Done(_) => ControlFlow::Continue(()),
             Reply::Failed(reason) if !is_listed => {
+                op.mark_no_effect(id.attempt);
+                let outcome = op.failure(reason);
                 if live {
                     self.count_failure(client, failure.kind);
                 }
                 self.report_to_guards(client, process, id.serial, true, Some(failure.kind));
-                self.end_operation(client, process, id.serial, Outcome::Failed(reason), Some(from), observer)
+                self.end_operation(client, process, id.serial, outcome, Some(from), observer)
             }
             Reply::Redirect(Some(node))
                 if current && op.may_follow(from, node, self.node_traits.first_contact) =>

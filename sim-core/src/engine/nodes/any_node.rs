@@ -14,6 +14,7 @@ use crate::engine::nodes::dispatch::{EngineNode, NodeInput, NodeTraits};
 use crate::engine::observer::{CausalLink, DynObserver, ErasedObserver, Observer, SimEvent, Step};
 use crate::engine::{NodeGroup, World};
 use crate::env::fingerprint::{Fingerprint, content_hash};
+use crate::nodes::hooks::LastSamples;
 use crate::nodes::payload::PayloadItem;
 use crate::nodes::{Context, Effect, Node, Tcp, Transit};
 use crate::records::Violation;
@@ -136,6 +137,9 @@ impl EngineNode for AnyNode {
     fn progress(&self) -> u64 {
         self.0.progress()
     }
+    fn take_last_samples(&mut self, now: Time, is_run_end: bool) -> Option<LastSamples> {
+        self.0.take_last_samples(now, is_run_end)
+    }
     fn queued_bytes(&self) -> usize {
         self.0.queued_bytes()
     }
@@ -181,6 +185,7 @@ trait DynRunningNode {
     fn lose_connection(&mut self, to: Peer, message: &AnyMessage) -> Option<AnyTimer>;
     fn reset(&self, send: &mut dyn FnMut(Peer, AnyMessage));
     fn progress(&self) -> u64;
+    fn take_last_samples(&mut self, now: Time, is_run_end: bool) -> Option<LastSamples>;
     fn queued_bytes(&self) -> usize;
     fn node(&self) -> &dyn Any;
 }
@@ -298,6 +303,9 @@ impl<N: Node + 'static> DynRunningNode for RunningNode<N> {
     }
     fn progress(&self) -> u64 {
         Node::progress(&self.node)
+    }
+    fn take_last_samples(&mut self, now: Time, is_run_end: bool) -> Option<LastSamples> {
+        (N::HOOKS.last_samples)(&mut self.node, now, is_run_end)
     }
     fn queued_bytes(&self) -> usize {
         (N::HOOKS.heap_bytes)(&self.node)

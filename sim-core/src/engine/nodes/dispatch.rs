@@ -10,6 +10,7 @@ use std::hash::Hash;
 use crate::engine::limits::TypeSizes;
 use crate::env::disk::{SyncId, SyncResult};
 use crate::env::fingerprint::content_hash;
+use crate::nodes::hooks::LastSamples;
 use crate::nodes::{Connections, Context, Node, Request, Tcp, Transit, UserNodes};
 use crate::types::peer::Peer;
 use crate::types::time::{SimDuration, Time};
@@ -59,6 +60,11 @@ pub trait EngineNode: Sized {
     /// See [`Node::on_stop`].
     fn handle_stop(&mut self, ctx: &mut Context<'_, Self::Message, Self::Timer>) -> Option<SimDuration> {
         let _ = ctx;
+        None
+    }
+    /// See `NodeHooks::last_samples`.
+    fn take_last_samples(&mut self, now: Time, is_run_end: bool) -> Option<LastSamples> {
+        let _ = (now, is_run_end);
         None
     }
     /// See `NodeHooks::heap_bytes`.
@@ -263,6 +269,9 @@ impl<N: Node> EngineNode for N {
     }
     fn handle_stop(&mut self, ctx: &mut Context<'_, Self::Message, Self::Timer>) -> Option<SimDuration> {
         self.on_stop(ctx)
+    }
+    fn take_last_samples(&mut self, now: Time, is_run_end: bool) -> Option<LastSamples> {
+        (N::HOOKS.last_samples)(self, now, is_run_end)
     }
     fn queued_bytes(&self) -> usize {
         (N::HOOKS.heap_bytes)(self)

@@ -56,6 +56,7 @@ impl Core {
 impl Injector<'_> {
     /// Stops a node's process.
     pub(in crate::engine) fn crash(&mut self, node: Peer, how: Crash, life: ProcessEvent) -> Flow {
+        self.collect_last_samples(node, false);
         if !self.slots.kill(node) {
             return ControlFlow::Continue(());
         }

@@ -21,6 +21,7 @@ pub(crate) struct TopicState {
     gauges: Vec<Gauge>,
     /// Number of the latest metrics window whose lag a node has emitted.
     window: AtomicU64,
+    publishers: Mutex<Vec<u64>>,
     pub(in crate::services) cluster: Option<HostedCluster>,
 }
 
@@ -53,7 +54,12 @@ impl TopicState {
             lag_series: intern(&Series::Lag.of(&format!("{name}/{}", subscription.name()))),
             done_series: intern(&Series::Done.of(&format!("{name}/{}", subscription.name()))),
         });
-        TopicState { gauges: gauges.collect(), window: AtomicU64::new(0), cluster }
+        TopicState {
+            gauges: gauges.collect(),
+            window: AtomicU64::new(0),
+            publishers: Mutex::default(),
+            cluster,
+        }
     }
 
     /// Returns the number of subscriptions.
@@ -87,6 +93,11 @@ impl TopicState {
             Time(self.gauges[usize::from(subscription)].counted_at.load(Relaxed));
             self.lag(subscription) as usize
         ]
+    }
+
+    /// Returns the requests from which the topic may have taken a message.
+    pub(in crate::services) fn publishers(&self) -> MutexGuard<'_, Vec<u64>> {
+        self.publishers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns the messages that a topic without a broker has lost so far.

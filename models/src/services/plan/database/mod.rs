@@ -2,6 +2,7 @@
 
 pub(crate) mod extensions;
 pub(crate) mod start_up;
+pub(crate) mod writes;
 
 use std::fmt;
 use std::ops::Range;
@@ -9,11 +10,11 @@ use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
 use sim_core::Node;
 
-use crate::interface::surviving_writes::Acknowledged;
 use crate::interface::{Cluster, Model};
 use crate::services::settings::store::{Store, StoreSpec, for_each_store};
 use extensions::Extensions;
 use start_up::StartUp;
+use writes::Writes;
 
 /// Maximum number of times that a call is forwarded.
 pub(in crate::services) const HOPS_MAX: u8 = 3;
@@ -49,8 +50,7 @@ pub struct EmbeddedDb {
     pub(crate) has_connections: bool,
     /// See [`Store::is_preset`].
     pub(crate) is_preset: bool,
-    /// The writes that the database has acknowledged to services.
-    acknowledged: Mutex<Vec<Acknowledged>>,
+    writes: Mutex<Writes>,
     /// Set when the graph is compiled, if any call needs them.
     pub(in crate::services) extensions: OnceLock<Extensions>,
     pub(in crate::services) start_up: StartUp,
@@ -76,7 +76,7 @@ impl EmbeddedDb {
             entry_nodes: doors,
             has_connections,
             is_preset: store.is_preset(),
-            acknowledged: Mutex::default(),
+            writes: Mutex::default(),
             extensions: OnceLock::new(),
             start_up: StartUp::default(),
         }
@@ -87,9 +87,9 @@ impl EmbeddedDb {
         self.groups.iter().map(|(count, _)| *count as usize).sum()
     }
 
-    /// Locks and returns the writes that the database has acknowledged to services.
-    pub(crate) fn acknowledged(&self) -> MutexGuard<'_, Vec<Acknowledged>> {
-        self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner)
+    /// Locks and returns the writes of the database's callers.
+    pub(crate) fn writes(&self) -> MutexGuard<'_, Writes> {
+        self.writes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns the boot configuration of the database node with this index.

@@ -184,22 +184,28 @@ impl Session {
     }
 
     /// Emits the metrics of the window that ends at `end`. The first instance to get there reports a shared resource.
-    pub(crate) fn emit_metrics(&self, end: Time, mut measure: impl FnMut(&'static str, i64)) {
+    /// Without `end`, only this process ends, and it leaves the levels of a shared resource to the others.
+    pub(crate) fn emit_metrics(&self, end: Option<Time>, mut measure: impl FnMut(&'static str, i64)) {
         let mut table = self.table();
         for (index, resource) in (0..).zip(self.resources.list.iter()) {
-            let usage = table.usage.entry((index, self.line_id(index, 0).owner)).or_default();
-            if usage.reported >= end {
-                continue;
-            }
+            let owner = self.line_id(index, 0).owner;
+            let usage = table.usage.entry((index, owner)).or_default();
             let mut emit = |what: Series, value: u32| {
                 measure(intern(&what.of(resource.name)), i64::from(value));
             };
+            let timeouts = std::mem::take(&mut usage.timeouts);
+            if !end.map_or(owner.is_some(), |end| usage.reported < end) {
+                if timeouts > 0 {
+                    emit(Series::WaitTimeouts, timeouts);
+                }
+                continue;
+            }
             emit(Series::Held, usage.held_max);
             resource.size.into_iter().for_each(|size| emit(Series::Size, size));
             emit(Series::Waiting, usage.waiting_max);
-            emit(Series::WaitTimeouts, usage.timeouts);
+            emit(Series::WaitTimeouts, timeouts);
             (usage.held_max, usage.waiting_max) = (usage.held, usage.waiting);
-            (usage.timeouts, usage.reported) = (0, end);
+            usage.reported = end.unwrap_or(usage.reported);
         }
     }
 

@@ -44,6 +44,11 @@ impl Effects {
         }
     }
 
+    /// Iterates over the requests with an effect in force.
+    pub(in crate::services) fn requests(&self) -> impl Iterator<Item = u64> {
+        self.0.iter().filter(|(_, state)| state.count > 0).map(|((_, request), _)| *request)
+    }
+
     /// Reverses one application. Returns whether there was one.
     pub(in crate::services) fn undo(
         &mut self,

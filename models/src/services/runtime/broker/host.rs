@@ -359,6 +359,8 @@ impl Host {
             is_confirmed: false,
         });
         self.publications.insert((slot, number), (edge, attempt));
+        let topic = &env.plan.parts[usize::from(self.slots[slot].cluster().part)];
+        topic.topic.iter().for_each(|topic| topic.publishers().push(baggage.request));
         // A log partitions by the key's hash: without `keys`, the key is the request's ID, whose low bits need not be
         // spread evenly.
         let key = if self.slots[slot].cluster().retries_in_place {

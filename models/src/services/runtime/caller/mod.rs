@@ -29,6 +29,7 @@ use crate::services::messages::address::{Port, process_of};
 use crate::services::messages::ending::Ending;
 use crate::services::messages::{Baggage, Ctx, Message, Tie};
 use crate::services::plan::{Part, PartKind, Plan};
+use crate::services::settings::store::is_read;
 use balancer::Balancer;
 use connections::Connection;
 use discovery::Discovery;
@@ -66,6 +67,8 @@ struct EdgeState {
     retry_elsewhere: bool,
     /// Whether the platform or a policy chooses the instance, it is a sidecar, or the caller's zone may depend on the client.
     is_unusual: bool,
+    /// Whether the edge's calls write to a database.
+    writes: bool,
     /// Whether the edge sets `failures`.
     has_rules: bool,
     /// Whether an attempt may have to wait for a `delay` or a connection.
@@ -157,6 +160,7 @@ impl Caller {
                     || edge.spec.balancer.zone_aware
                     || edge.spec.balance_by.is_some()
                     || edge.spec.sidecar.is_some(),
+                writes: matches!(to.kind, PartKind::Store(_)) && !is_read(edge.route.0),
                 has_rules: !edge.spec.failures.is_default(),
                 may_defer: edge.spec.delay.is_some() || edge.spec.connect_timeout.is_some(),
                 counters: EdgeCounters::default(),

@@ -150,6 +150,10 @@ impl Caller {
                 ctx.check_policy(decider);
             }
         }
+        if out.writes && outcome == Some(Outcome::Ok) {
+            cold_path();
+            plan.note_success(&part.edges[usize::from(edge)], (ctx.me(), edge, attempt.raw()));
+        }
         if let Some(port) = flight.port {
             let rules = &part.pools[usize::from(port.pool)].rules;
             self.pools.release(port, outcome.filter(|_| is_reply), rules, now);

@@ -1,17 +1,17 @@
 //! The state and metrics of a node's outgoing edges.
 
-use sim_core::Peer;
 use sim_core::observers::recording::StateSnapshot;
 use sim_core::policy::Token;
 use sim_core::policy::breaker::BreakerState;
 use sim_core::records::series::Series;
+use sim_core::{Peer, Time};
 
 use super::Caller;
 use crate::interface::StateView;
 use crate::interface::facts::{Dependency, OpenAttempt};
-use crate::services::messages::Ctx;
 use crate::services::plan::names::intern;
 use crate::services::plan::{Part, Plan};
+use crate::services::runtime::metrics::Emit;
 
 /// Returns the ID under which the caller and the callee of an attempt show it.
 pub(in crate::services) fn attempt_id(caller: Peer, edge: u16, attempt: u64) -> String {
@@ -63,30 +63,35 @@ impl Caller {
         }
     }
 
+    /// Returns the attempts minus the calls of all edges in the current window.
+    pub(in crate::services) fn extra_attempts(&self) -> i64 {
+        self.edges.iter().map(|out| out.counters.attempts as i64 - out.counters.calls as i64).sum()
+    }
+
     /// Emits each edge's metrics for the current window and resets its counters.
-    pub(in crate::services) fn emit_metrics(&mut self, part: &Part, ctx: &mut Ctx<'_>) {
-        self.pools.emit_metrics(part, ctx);
+    pub(in crate::services) fn emit_metrics(&mut self, part: &Part, now: Time, emit: Emit<'_>) {
+        self.pools.emit_metrics(part, emit);
         for (out, edge) in self.edges.iter_mut().zip(&part.edges) {
             let carried = std::mem::take(&mut out.counters);
-            ctx.measure(edge.names.calls, carried.calls as i64);
-            ctx.measure(edge.names.attempts, carried.attempts as i64);
-            ctx.measure(edge.names.failures, carried.failures as i64);
+            emit(edge.names.calls, carried.calls as i64);
+            emit(edge.names.attempts, carried.attempts as i64);
+            emit(edge.names.failures, carried.failures as i64);
             if carried.abandoned > 0 {
-                ctx.measure(intern(&Series::Abandoned.of(edge.names.plain)), carried.abandoned as i64);
+                emit(intern(&Series::Abandoned.of(edge.names.plain)), carried.abandoned as i64);
             }
             if out.may_degrade {
-                ctx.measure(edge.names.lesser, carried.degraded as i64);
+                emit(edge.names.lesser, carried.degraded as i64);
             }
-            if let Some(open) = self.balancers[out.balancer].open(ctx.now()) {
-                ctx.measure(edge.names.hosts_open, open as i64);
+            if let Some(open) = self.balancers[out.balancer].open(now) {
+                emit(edge.names.hosts_open, open as i64);
             }
-            if let Some(state) = out.stack.breaker(ctx.now()) {
+            if let Some(state) = out.stack.breaker(now) {
                 let number = match state {
                     BreakerState::Closed => 0,
                     BreakerState::HalfOpen { .. } => 1,
                     BreakerState::Open { .. } => 2,
                 };
-                ctx.measure(edge.names.breaker, number);
+                emit(edge.names.breaker, number);
             }
         }
     }

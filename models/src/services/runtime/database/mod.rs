@@ -152,6 +152,11 @@ impl Database {
         self.db.extensions.get().filter(|_| !asked.is_login)
     }
 
+    /// Returns whether a call writes data, as opposed to reading it or taking a lock.
+    fn writes_data(&self, asked: &DbCall) -> bool {
+        asked.writes && self.extensions(asked).is_none_or(|extensions| extensions.is_data(asked))
+    }
+
     fn submit(&mut self, open: OpenCall, submission: Submission, host: &mut DbContext<'_, '_>) {
         let slot = match self.free.pop() {
             Some(slot) => slot,
@@ -175,6 +180,9 @@ impl Database {
         let Submission { operation, token } = submission;
         if let Some(extensions) = self.extensions(&asked) {
             extensions.on_submit((id.process, id.serial), &asked, &operation, host.ctx);
+        }
+        if self.writes_data(&asked) {
+            self.db.writes().submit(asked.request);
         }
         let request = Request { id, operation, level: None, token, deadline: None };
         self.node.on_request(request, host);
@@ -222,9 +230,11 @@ impl Database {
     /// Completes a request that this node accepted, and replies to its caller.
     fn complete(&mut self, process: u32, serial: u32, mut outcome: Outcome, host: &mut DbContext<'_, '_>) {
         let Some(open @ OpenCall { asked, since, .. }) = self.take_call(process, serial) else { return };
-        let mut is_write = asked.writes;
+        let is_write = self.writes_data(&asked);
+        if is_write && matches!(outcome, Outcome::Rejected | Outcome::Failed) {
+            self.db.writes().refuse(asked.request);
+        }
         if let Some(extensions) = self.extensions(&asked) {
-            is_write &= extensions.is_data(&asked);
             match extensions.end((process, serial), &asked, outcome, host.ctx) {
                 Next::Submit(submission) => return self.submit(open, submission, host),
                 Next::Reply(reply) => outcome = reply,
@@ -259,6 +269,9 @@ impl Database {
     /// Passes a call on to another node. Without one, the call waits if the store is starting, and otherwise fails.
     fn forward(&mut self, id: RequestId, to: Option<Peer>, host: &mut DbContext<'_, '_>) {
         let Some(open @ OpenCall { asked, .. }) = self.take_call(id.process, id.serial) else { return };
+        if self.writes_data(&asked) {
+            self.db.writes().refuse(asked.request);
+        }
         if let Some(extensions) = self.extensions(&asked) {
             extensions.on_redirect((id.process, id.serial), &asked, host.ctx);
         }

@@ -12,7 +12,7 @@ use crate::interface::surviving_writes::Acknowledged;
 use crate::services::messages::address::{Port, Socket};
 use crate::services::messages::{Ctx, DbCall, HEADER_BYTES, Message, Route};
 use crate::services::runtime::cpu_shares::CpuShares;
-use crate::services::runtime::metrics::RequestMetrics;
+use crate::services::runtime::metrics::{Emit, RequestMetrics};
 use crate::services::runtime::timers::Wake;
 use crate::services::settings::Cores;
 
@@ -186,18 +186,18 @@ impl Database {
     }
 
     /// Emits the node's metrics of the current window, if its queries cost something.
-    pub(in crate::services) fn emit_metrics(&mut self, ctx: &mut Ctx<'_>) {
-        self.listener.iter_mut().for_each(|listener| listener.emit_metrics(ctx));
-        let (queries, now) = (&mut self.queries, ctx.now());
+    pub(in crate::services) fn emit_metrics(&mut self, now: Time, emit: Emit<'_>) {
+        self.listener.iter_mut().for_each(|listener| listener.emit_metrics(emit));
+        let queries = &mut self.queries;
         if queries.red.silent {
             return;
         }
-        queries.red.emit(|name, value| ctx.measure(name, value));
+        queries.red.emit(&mut *emit);
         let passed = now.since(std::mem::replace(&mut queries.last_report, now));
         if let Some(Cores { count, .. }) = self.db.spec.cores {
             let share = queries.shares.take_cpu_time(now) / (f64::from(count) * passed.0 as f64).max(1.0);
-            ctx.measure("utilisation %", (share * 100.0 + 0.5) as i64);
-            ctx.measure("queue", queries.shares.steps().len().saturating_sub(count as usize) as i64);
+            emit("utilisation %", (share * 100.0 + 0.5) as i64);
+            emit("queue", queries.shares.steps().len().saturating_sub(count as usize) as i64);
         }
     }
 
@@ -208,7 +208,10 @@ impl Database {
 
     fn acknowledge(&mut self, open: &OpenCall, write: Option<Acknowledged>, host: &mut DbContext<'_, '_>) {
         if let Some(write) = write {
-            self.db.acknowledged().push(Acknowledged { at: host.ctx.now(), ..write });
+            let DbCall { caller, edge, attempt, .. } = open.asked;
+            self.db
+                .writes()
+                .acknowledge((caller, edge, attempt), Acknowledged { at: host.ctx.now(), ..write });
         }
         match (open.asked, &mut self.listener) {
             (DbCall { is_login: true, caller, port: Some(port), .. }, Some(listener)) => {

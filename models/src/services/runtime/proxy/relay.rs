@@ -194,6 +194,9 @@ impl Relay {
                 if self.attempt(number).is_none_or(|current| current.id != attempt) {
                     return;
                 }
+                if outcome == Outcome::Ok {
+                    env.plan.note_success(&env.part.edges[0], (self.me, port, attempt));
+                }
                 if !matches!(outcome, Outcome::Refused | Outcome::Reset) {
                     self.hint = hint;
                     self.end(number, End::Reply(outcome), env);

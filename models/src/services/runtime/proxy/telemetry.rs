@@ -12,16 +12,17 @@ use crate::interface::facts::{Dependency, HeldAttempts, Occupancy, OpenAttempt};
 use crate::services::messages::{Baggage, Ctx};
 use crate::services::plan::Part;
 use crate::services::runtime::caller::attempt_id;
+use crate::services::runtime::metrics::Emit;
 
 impl Relay {
     /// Emits the metrics of the current window and resets its counters.
-    pub(in crate::services) fn emit_metrics(&mut self, part: &Part, ctx: &mut Ctx<'_>) {
-        self.red.emit(|name, value| ctx.measure(name, value));
-        ctx.measure("queue", self.upstream.queued.into());
+    pub(in crate::services) fn emit_metrics(&mut self, part: &Part, emit: Emit<'_>) {
+        self.red.emit(&mut *emit);
+        emit("queue", self.upstream.queued.into());
         let (counters, names) = (std::mem::take(&mut self.counters), part.edges[0].names);
-        ctx.measure(names.calls, counters.calls as i64);
-        ctx.measure(names.attempts, counters.attempts as i64);
-        ctx.measure(names.failures, counters.failures as i64);
+        emit(names.calls, counters.calls as i64);
+        emit(names.attempts, counters.attempts as i64);
+        emit(names.failures, counters.failures as i64);
     }
 
     pub(in crate::services) fn glance(&self, snapshot: &mut StateSnapshot) {

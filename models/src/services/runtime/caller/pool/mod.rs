@@ -16,6 +16,7 @@ use crate::services::messages::{Ctx, Message};
 use crate::services::plan::names::intern;
 use crate::services::plan::pools::{PoolRules, Spread};
 use crate::services::plan::{Part, Plan};
+use crate::services::runtime::metrics::Emit;
 use crate::services::runtime::timers::Timers;
 use lane::{Connection, Lane, State, Waiter};
 
@@ -145,7 +146,7 @@ impl Pools {
     }
 
     /// Emits the use of each pool whose connections carry one call at a time.
-    pub(super) fn emit_metrics(&mut self, part: &Part, ctx: &mut Ctx<'_>) {
+    pub(super) fn emit_metrics(&mut self, part: &Part, emit: Emit<'_>) {
         for (pool, plan) in
             self.list.iter_mut().zip(&part.pools).filter(|(_, plan)| plan.rules.streams.is_none())
         {
@@ -157,7 +158,7 @@ impl Pools {
                 (Series::Waiting, waiting),
                 (Series::WaitTimeouts, timeouts),
             ] {
-                ctx.measure(intern(&series.of(plan.name)), value as i64);
+                emit(intern(&series.of(plan.name)), value as i64);
             }
             (0..pool.lanes.len()).for_each(|lane| pool.note_usage(lane));
         }

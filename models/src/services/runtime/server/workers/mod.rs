@@ -7,9 +7,8 @@ mod timed_steps;
 use sim_core::nodes::ScheduledWork;
 use sim_core::{SimDuration, Time};
 
-use crate::services::messages::Ctx;
 use crate::services::runtime::cpu_shares::CpuShares;
-use crate::services::runtime::metrics::WorkerMetrics;
+use crate::services::runtime::metrics::{Emit, WorkerMetrics};
 use crate::services::runtime::timers::Wake;
 use recycling::WorkerLife;
 
@@ -73,7 +72,7 @@ impl Workers {
     }
 
     /// Emits the use of `count` workers in this metrics window.
-    pub(in crate::services) fn emit_metrics(&mut self, count: u32, waiting: u32, ctx: &mut Ctx<'_>) {
-        self.usage.emit(count, waiting, ctx.now(), |name, value| ctx.measure(name, value));
+    pub(in crate::services) fn emit_metrics(&mut self, count: u32, waiting: u32, now: Time, emit: Emit<'_>) {
+        self.usage.emit(count, waiting, now, emit);
     }
 }
