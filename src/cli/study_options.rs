@@ -37,14 +37,14 @@ pub struct CompareOptions {
     #[arg(long = "require", value_name = "METRIC<BOUND", add = crate::cli::complete::metrics())]
     pub require: Vec<Requirement>,
     /// Largest regression allowed from the baseline, as in latency_ms_p99<=+5% or availability>=-0.001; repeatable.
-    /// Exits 1 if a candidate regresses by more, else 0
+    /// Adds seeds until it is decided, and exits 0 only if it passes
     #[arg(long = "gate", value_name = "METRIC<=+BOUND", add = crate::cli::complete::metrics())]
     pub gate: Vec<Gate>,
     /// Baseline candidate, by its label or its position from 1 [default: the comparison's, else the first]
     #[arg(long, value_name = "LABEL|N")]
     pub baseline: Option<String>,
-    /// Number of seeds, starting at 1, or a range A..B that excludes B. With --precision: the seeds to run before more
-    /// are added [default: the comparison's, else 100]
+    /// Number of seeds, starting at 1, or a range A..B that excludes B. --gate, --require and --precision
+    /// add more [default: the comparison's, else 100]
     #[arg(long, value_name = "N|A..B", value_parser = seeds)]
     pub seeds: Option<Seeds>,
     /// Add seeds until every confidence interval is at most ±SHARE of the baseline's mean, as in 2%; 0% adds none
@@ -55,9 +55,9 @@ pub struct CompareOptions {
     /// comparison's, else 2%]
     #[arg(long, value_name = "SHARE")]
     pub margin: Option<Ratio>,
-    /// Maximum number of seeds with --precision
-    #[arg(long, value_name = "N", default_value_t = 100_000)]
-    pub seeds_max: u64,
+    /// Maximum number of seeds [default: 1000 for --gate and --require, 100000 for --precision]
+    #[arg(long, value_name = "N")]
+    pub seeds_max: Option<u64>,
     /// Number of parallel runs [default: number of processors]
     #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
     pub jobs: usize,

@@ -23,6 +23,7 @@ use studies::compare::dominance::MARGIN;
 use studies::compare::file::sources;
 use studies::compare::study::{Findings, Study};
 use studies::compare::{Plan, Vary, candidates};
+use studies::looks::Looks;
 use studies::sweep;
 
 use super::manifest::{ComparisonJob, Job, MANIFEST, Manifest};
@@ -335,6 +336,7 @@ fn merge_comparison(
         seeds: job.seeds.clone(),
         precision: comparison.precision,
         seeds_max: comparison.seeds_max,
+        looks: Looks::default(),
         part: SeedShard::WHOLE,
         margin: comparison.margin.unwrap_or(MARGIN),
     };

@@ -21,12 +21,6 @@ pub(super) fn summary(metric: &str, values: Vec<f64>) -> Option<Summary> {
     Some(Summary { mean, ci95: (mean - low).max(high - mean), ..plain })
 }
 
-/// Returns the ends of the mean's interval.
-pub(super) fn ends(metric: &str, summary: &Summary) -> [f64; 2] {
-    let symmetric = [summary.mean - summary.ci95, summary.mean + summary.ci95];
-    proportion(metric, summary).map_or(symmetric, Proportion::interval)
-}
-
 /// Formats a mean with its interval.
 pub(super) fn text(metric: &str, summary: &Summary) -> String {
     match proportion(metric, summary) {

@@ -6,7 +6,7 @@
 //!
 //! `options` parses their shared options, `bad_days` lists the failures that they try, and `harm` is the rule by which they
 //! judge what users get. `varied` finds the settings in which candidates differ, `intervals` the errors of their means,
-//! and `bisection` a threshold.
+//! and `bisection` a threshold. `looks` decides a gate or a bound while seeds are added.
 
 pub mod advise;
 pub mod bad_days;
@@ -17,6 +17,7 @@ pub mod document;
 pub mod findings;
 pub mod harm;
 mod intervals;
+pub mod looks;
 pub mod metastable;
 pub mod options;
 pub mod sweep;

@@ -8,6 +8,7 @@ use scenarios::campaigns::Campaign;
 use scenarios::campaigns::seeds::SeedShard;
 use studies::compare::dominance::MARGIN;
 use studies::compare::{MetricComparison, Plan, Source, candidates};
+use studies::looks::Looks;
 use studies::options::metric::Metric;
 
 const WORLDS: u64 = 12;
@@ -58,6 +59,7 @@ impl Case {
             seeds,
             precision: None,
             seeds_max: 0,
+            looks: Looks::default(),
             part: SeedShard::WHOLE,
             margin: MARGIN,
         };

@@ -22,7 +22,7 @@ fn request(metric: &str) -> Request {
         seeds: Some(1..3),
         precision: None,
         margin: None,
-        seeds_max: 2,
+        seeds_max: None,
         bad_days: false,
         is_for_review: false,
         shard: None,

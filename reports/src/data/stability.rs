@@ -32,7 +32,7 @@ pub struct LoadPoint {
     /// The load value, in scenario file syntax.
     pub label: String,
     /// How the system behaves at this load: `stable` (recovers from every trigger tested), `vulnerable` (does not
-    /// recover from some) or `overloaded` (unhealthy even without a trigger).
+    /// recover from some), `overloaded` (unhealthy even without a trigger) or `unknown`.
     pub region: String,
     /// The threshold for each trigger size.
     pub sizes: Vec<TriggerThreshold>,
@@ -45,6 +45,8 @@ pub enum TriggerThreshold {
     Overloaded,
     /// The system recovers even from the longest trigger tested.
     Never,
+    /// The trigger had no effect.
+    Unknown,
     /// The system does not recover even from the shortest trigger tested.
     Shortest {
         /// Shortest trigger duration tested.
@@ -71,7 +73,7 @@ impl TriggerThreshold {
 
     fn table_cells(&self) -> [String; 2] {
         match self {
-            TriggerThreshold::Overloaded => ["–".into(), "–".into()],
+            TriggerThreshold::Overloaded | TriggerThreshold::Unknown => ["–".into(), "–".into()],
             TriggerThreshold::Never => ["every one tried".into(), "none tried".into()],
             TriggerThreshold::Shortest { stuck } => ["none tried".into(), duration(*stuck)],
             TriggerThreshold::Between { recovers, stuck } => [duration(*recovers), duration(*stuck)],

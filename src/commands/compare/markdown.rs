@@ -6,6 +6,7 @@ use scenarios::format::escape::visible;
 use sim_core::types::number::counted;
 use studies::compare::all_days::review::{Review, regression};
 use studies::compare::study::Findings;
+use studies::looks::Decision;
 
 use super::answer::NO_BAD_DAYS;
 use super::day_table;
@@ -46,8 +47,15 @@ fn verdict(review: &Review) -> String {
     });
     if review.is_stopped() {
         "Undecided: the comparison was stopped".into()
-    } else if let Some((day, gate)) = gates().find(|(_, gate)| !gate.passes) {
+    } else if let Some((day, gate)) = gates().find(|(_, gate)| gate.decision == Decision::Fails) {
         format!("Fails: {} breaks the gate {} ({})", gate.candidate, gate.gate, day.name())
+    } else if let Some((day, gate)) = gates().find(|(_, gate)| !gate.passes()) {
+        format!(
+            "Undecided: {} neither passes nor fails the gate {} ({})",
+            gate.candidate,
+            gate.gate,
+            day.name()
+        )
     } else if let Some((balance, item)) = balances().find_map(|own| Some((own, own.reversals.first()?))) {
         let within = if gates().count() > 0 { ", within the gates" } else { "" };
         let label = &found.labels[balance.candidate];
@@ -76,7 +84,7 @@ fn verdict(review: &Review) -> String {
         format!("Undecided: {note}")
     } else if review.usual().shown().next().is_none() {
         "Undecided: select metrics with --metric".into()
-    } else if review.days.iter().all(|day| day.caveats().has_idle_setting()) {
+    } else if gates().count() == 0 && review.days.iter().all(|day| day.caveats().has_idle_setting()) {
         "Undecided: a setting has no effect on the runs".into()
     } else if balances().any(|balance| balance.worst().is_some()) {
         let gains = balances().all(|balance| !balance.gains.is_empty());
@@ -112,10 +120,8 @@ pub(super) fn page(findings: &Findings, change: &[String]) -> String {
             let _ = writeln!(text, "|---|---|{}", "--:|".repeat(row.len() - 2));
         }
     }
-    let bad = review
-        .days
-        .get(1)
-        .map_or(String::new(), |day| format!(", and of {} on a bad day", day.found.seeds.len()));
+    let least = review.days[1..].iter().map(|day| day.found.seeds.len()).min();
+    let bad = least.map_or(String::new(), |seeds| format!(", and of at least {seeds} on a bad day"));
     let _ = writeln!(
         text,
         "\nMeans of {}{bad}. Each candidate runs the same seeds.",

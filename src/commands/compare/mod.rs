@@ -85,7 +85,11 @@ pub fn compare(args: &CompareArgs) -> Result<ExitCode, CliError> {
     }
     quietly(|| plan.check_metrics())?;
     let labels: Vec<&str> = plan.candidates.iter().map(|candidate| candidate.label.as_str()).collect();
-    let until = plan.precision.map_or(String::new(), |share| format!(" and more, until ±{}%", 100.0 * share));
+    let until = match plan.precision {
+        Some(share) => format!(" and more, until ±{}%", 100.0 * share),
+        None if args.options.gate.is_empty() => String::new(),
+        None => " and more, until the gates are decided".into(),
+    };
     say!(
         "squall: {} candidates with seeds {} to {}{until}: {}",
         labels.len(),

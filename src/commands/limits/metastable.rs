@@ -9,6 +9,7 @@ use clap::{Args, ValueHint};
 use scenarios::campaigns::folder::Folder;
 use scenarios::campaigns::log::WORLDS;
 use sim_core::Ratio;
+use sim_core::types::number::counted;
 use studies::document::to_json;
 use studies::metastable::setup::{SearchOptions, Setup};
 use studies::metastable::{Findings, Region, Threshold};
@@ -119,7 +120,8 @@ pub fn metastable(args: &MetastableArgs) -> Result<ExitCode, CliError> {
     } else {
         terminal::print(&summary(&findings, written).to_string())?;
     }
-    let otherwise = || if findings.map.stopped { signals::stopped_code() } else { ExitCode::SUCCESS };
+    let code = ExitCode::from(u8::from(!findings.is_as_expected()));
+    let otherwise = || if findings.map.stopped { signals::stopped_code() } else { code };
     Ok(panicked.unwrap_or_else(otherwise))
 }
 
@@ -138,6 +140,7 @@ pub fn describe_threshold(setup: &Setup, threshold: &Threshold) -> String {
     let text = |ns: f64| setup.duration.text(ns);
     match threshold {
         Threshold::Overloaded => "overloaded without a trigger".into(),
+        Threshold::Unknown => "the trigger had no effect".into(),
         Threshold::Never => {
             format!("recovers from {}, the longest duration tried", text(setup.duration.high))
         }
@@ -178,7 +181,11 @@ fn summary(findings: &Findings, out: Option<&Path>) -> Screen {
     let mut caveats = caveats.sentences();
     if found.regions.iter().any(|(_, region)| *region == Region::Stable) {
         let stuck = Proportion { hits: 0, runs: setup.seeds.end - setup.seeds.start };
-        caveats.push(format!("a stable load is stuck in {stuck}; more --seeds lower that bound"));
+        caveats.push(format!(
+            "stable rests on {} for each trigger, so the chance of a lasting failure is {}; more --seeds lower that bound",
+            counted(stuck.runs, "run"),
+            stuck.bounds()
+        ));
     }
     let mut answer = found.conclusions.clone();
     if found.stopped && !found.regions.is_empty() {
@@ -195,5 +202,6 @@ pub fn region_name(region: Region) -> &'static str {
         Region::Stable => "stable",
         Region::Vulnerable => "vulnerable",
         Region::Overloaded => "overloaded",
+        Region::Unknown => "unknown",
     }
 }

@@ -234,6 +234,7 @@ pub fn write_metastable(findings: &metastable::Findings, dir: &Path) -> Result<(
     };
     let tipping = |threshold: &Threshold| match *threshold {
         Threshold::Overloaded => TriggerThreshold::Overloaded,
+        Threshold::Unknown => TriggerThreshold::Unknown,
         Threshold::Never => TriggerThreshold::Never,
         Threshold::Shortest { stuck_ns, .. } => TriggerThreshold::Shortest { stuck: stuck_ns },
         Threshold::Between { recovers_ns, stuck_ns, .. } => {

@@ -31,6 +31,7 @@ use scenarios::format::schema::{CheckSpec, Scenario};
 
 use crate::compare::dominance::MARGIN;
 use crate::compare::{Metric, Plan};
+use crate::looks::Looks;
 pub use candidates::Architecture;
 use candidates::{Design, architectures, loaded};
 pub use findings::Findings;
@@ -93,6 +94,7 @@ impl Study {
             metrics: metrics.to_vec(),
             bounds: Vec::new(),
             seeds_max: seeds.end - seeds.start,
+            looks: Looks::default(),
             seeds,
             precision: None,
             part: SeedShard::WHOLE,

@@ -252,6 +252,14 @@ impl Requirements {
                 return fail(field, format!("{min} to {max}, found {span}"));
             }
         }
+        for (field, limit) in [("read_p99", self.read_p99), ("write_p99", self.write_p99)] {
+            if limit == Some(SimDuration::ZERO) {
+                return fail(
+                    field,
+                    "no store replies in no time; write a limit such as 50ms, or leave it out".into(),
+                );
+            }
+        }
         self.prices.check().map_err(|error| error.within("prices"))
     }
 

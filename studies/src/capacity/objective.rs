@@ -56,11 +56,6 @@ impl Objective {
         let mut bounds = bounds.to_vec();
         // A latency leaves out the operations that failed, so it cannot be the whole objective.
         let is_share = |bound: &Requirement| ["availability", "error_rate"].contains(&bound.metric.as_str());
-        if let Some(Requirement { text, .. }) =
-            bounds.iter().find(|bound| is_share(bound) && bound.bound > 1.0)
-        {
-            return Err(ScenarioError::Comparison(format!("a share is at most 1; did you mean {text}%?")));
-        }
         let usual = value(light, "availability").unwrap_or(1.0);
         if !checks.iter().any(counts_failures) && !bounds.iter().any(is_share) {
             let least = (libm::floor(1e3 * (usual - AVAILABILITY_LOST) + 1e-6) / 1e3).max(0.5);

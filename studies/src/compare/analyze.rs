@@ -13,6 +13,7 @@ use super::undone::{Undone, has_events, may_win};
 use super::{Plan, RunKey, RunSummary, RunTable, dominance, hidden, outage, summary};
 use crate::harm::shortfall::Field;
 use crate::intervals;
+use crate::looks::Decision;
 use crate::options::goal::Requirement;
 use crate::options::metric::Metric;
 
@@ -63,6 +64,7 @@ fn analyze(
         baseline: plan.baseline,
         larger: dominance::larger(&plan.candidates.iter().map(|item| &item.loaded).collect::<Vec<_>>()),
         seeds,
+        looks: plan.looks,
         unexpected_first: bad.iter().map(|item| item.first().copied()).collect(),
         unexpected,
         failed,
@@ -107,7 +109,7 @@ fn standing<'r>(
     let timed = metrics.keys().filter(|name| has_events(name));
     let by_metric = timed.map(|name| (name.clone(), undone_by(std::slice::from_ref(name)))).collect();
     let bounds: Vec<Bound> =
-        plan.bounds.iter().map(|own| proven(bound(own, metrics, count), &may_win)).collect();
+        plan.bounds.iter().map(|own| proven(bound(own, plan, runs, seeds), &may_win)).collect();
     let contends = |c: &usize| sound[*c] && bounds.iter().all(|bound| bound.kept[*c] == Some(true));
     let field = Field { candidates: &plan.candidates, runs, seeds, bounds: &plan.bounds };
     let shortfalls = field.shortfalls(
@@ -145,28 +147,24 @@ fn proven(mut bound: Bound, may_win: &[bool]) -> Bound {
     bound
 }
 
-fn bound(
-    requirement: &Requirement,
-    metrics: &IndexMap<String, MetricComparison>,
-    candidates: usize,
-) -> Bound {
-    let kept = |candidate: usize| {
-        // A confidence interval needs at least two runs.
-        let summary = metrics
-            .get(&requirement.metric)
-            .map(|m| m.candidates[candidate])
-            .filter(|summary| summary.runs > 1)?;
-        let ends = intervals::ends(&requirement.metric, &summary).map(|end| requirement.holds(end));
-        (ends[0] == ends[1]).then_some(ends[0])
+/// Judges each candidate by its own runs, since another may lack the metric.
+fn bound(requirement: &Requirement, plan: &Plan, runs: &RunTable, seeds: &[u64]) -> Bound {
+    let values = |candidate: usize| -> Vec<f64> {
+        seeds.iter().filter_map(|&seed| runs.value(RunKey { seed, candidate }, &requirement.metric)).collect()
     };
-    let broken = |candidate: usize| {
-        let values = metrics.get(&requirement.metric).map_or(&[][..], |m| &m.values[candidate]);
-        values.iter().filter(|value| !requirement.holds(**value)).count() as u64
+    let values: Vec<Vec<f64>> = (0..plan.candidates.len()).map(values).collect();
+    let decide =
+        |own: &Vec<f64>| if own.is_empty() { Decision::Fails } else { requirement.decide(own, plan.looks) };
+    let by_interval: Vec<Decision> = values.iter().map(decide).collect();
+    let kept = |(decision, own): (&Decision, &Vec<f64>)| {
+        (*decision != Decision::Undecided && !own.is_empty()).then_some(*decision == Decision::Passes)
     };
+    let broken = |own: &Vec<f64>| own.iter().filter(|value| !requirement.holds(**value)).count() as u64;
     Bound {
         text: requirement.text.clone(),
-        kept: (0..candidates).map(kept).collect(),
-        broken_worlds: (0..candidates).map(broken).collect(),
+        kept: by_interval.iter().zip(&values).map(kept).collect(),
+        by_interval,
+        broken_worlds: values.iter().map(broken).collect(),
     }
 }
 

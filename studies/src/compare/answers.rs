@@ -83,8 +83,7 @@ impl Answers {
                 all().filter(|c| good.iter().all(|good| good.contains(c))).collect()
             }
             Question::Overall => {
-                let keeps = |c: &usize| self.found.bounds.iter().all(|bound| bound.kept[*c] == Some(true));
-                let among: Vec<usize> = sound.into_iter().filter(keeps).collect();
+                let among: Vec<usize> = sound.into_iter().filter(|c| self.found.meets_bounds(*c)).collect();
                 let best = self
                     .found
                     .metrics
@@ -102,11 +101,11 @@ impl Answers {
             }
             Question::Bound(text) => {
                 let bounds = self.found.bounds.iter().filter(|bound| bound.text == *text);
-                all().filter(|c| bounds.clone().all(|bound| bound.kept[*c] != Some(false))).collect()
+                all().filter(|c| bounds.clone().all(|bound| bound.kept[*c] == Some(true))).collect()
             }
             Question::Gate(gate) => {
                 let failed =
-                    self.found.passages.iter().filter(|passage| passage.gate == *gate && !passage.passes);
+                    self.found.passages.iter().filter(|passage| passage.gate == *gate && !passage.passes());
                 all()
                     .filter(|c| failed.clone().all(|passage| passage.candidate != self.found.labels[*c]))
                     .collect()

@@ -14,6 +14,7 @@ use sim_core::{Distribution, Rng, SimDuration};
 
 use super::dominance::MARGIN;
 use super::{Candidate, Comparison, Metric, Plan, RunKey, RunSummary, RunTable};
+use crate::looks::Looks;
 
 /// Distribution of a candidate's synthetic noise, which is added to a component that all candidates share.
 #[derive(Clone, Copy, Debug)]
@@ -89,6 +90,7 @@ impl Trial {
             seeds: 0..self.first_stage,
             precision: self.precision,
             seeds_max: 2_000,
+            looks: Looks::default(),
             part: SeedShard::WHOLE,
             margin: MARGIN,
         }

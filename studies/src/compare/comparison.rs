@@ -6,6 +6,7 @@ use checks::stats::summary::Summary;
 use indexmap::IndexMap;
 
 use super::gate_result::GateResult;
+use crate::looks::{Decision, Looks};
 
 /// The result of comparing candidates on the same seeds.
 #[derive(Clone, Debug)]
@@ -25,6 +26,8 @@ pub struct Comparison {
     pub larger: Vec<Vec<usize>>,
     /// Seeds for which every candidate finished its run.
     pub seeds: Vec<u64>,
+    /// The looks that decide the gates and the bounds.
+    pub looks: Looks,
     /// For each candidate, the number of runs whose verdict differed from the scenario's expectation.
     pub unexpected: Vec<u64>,
     /// For each candidate, the first seed with an unexpected verdict.
@@ -57,9 +60,11 @@ pub struct Comparison {
 pub struct Bound {
     /// The bound as the user wrote it.
     pub text: String,
-    /// For each candidate, `Some(true)` if the whole 95% confidence interval of its mean satisfies the bound,
+    /// For each candidate, `Some(true)` if the whole confidence interval of its mean satisfies the bound,
     /// `Some(false)` if the whole interval violates it, and `None` otherwise.
     pub kept: Vec<Option<bool>>,
+    /// For each candidate, the decision before any doubt. A metric that no seed has fails.
+    pub(crate) by_interval: Vec<Decision>,
     /// For each candidate, the number of individual runs that violate the bound. The mean can hide these.
     pub broken_worlds: Vec<u64>,
 }
@@ -118,17 +123,10 @@ impl Comparison {
         !self.panicked[candidate] && is_sound(&kept, kept[candidate])
     }
 
-    /// Returns true if there are bounds and no candidate conclusively satisfies all of them.
+    /// Returns whether a candidate conclusively satisfies all bounds.
     #[must_use]
-    pub fn breaks_bounds(&self) -> bool {
-        let keeps = |c: usize| self.bounds.iter().all(|bound| bound.kept[c] == Some(true));
-        !(0..self.labels.len()).any(keeps)
-    }
-
-    /// Returns whether every run of every candidate had the verdict that its scenario expects.
-    #[must_use]
-    pub fn is_as_expected(&self) -> bool {
-        self.unexpected.iter().all(|count| *count == 0)
+    pub fn meets_bounds(&self, candidate: usize) -> bool {
+        self.bounds.iter().all(|bound| bound.kept[candidate] == Some(true))
     }
 }
 

@@ -1,24 +1,26 @@
 //! Regression gates: limits on how much worse than the baseline a candidate may be, for scripts that check the exit
 //! code.
 //!
-//! A gate bounds the mean difference over the seeds in which both candidates have the metric. Passing depends only on
-//! that mean. Candidates that behave identically differ by exactly zero in paired runs, so noise cannot fail a gate.
-//! The result also reports whether the 95% confidence interval excludes the bound.
+//! A gate bounds the mean difference over the seeds in which both candidates have the metric. It passes or fails only if
+//! the whole interval of that mean is on one side of the bound, by the rule of [`crate::looks`].
 
 use std::str::FromStr;
 
 use checks::metric::descriptor::Better;
 use checks::metric::direction::better;
 use checks::metric::failure_rate::FailureRate;
-use checks::stats::paired::Difference;
+use checks::stats::paired::{Difference, LEVEL};
+use checks::stats::permutation_test::sign_test;
+use scenarios::campaigns::run_summary::AVAILABILITY;
 use sim_core::types::number::{percent_trimmed, trimmed};
 
 use super::comparison::Comparison;
 pub use super::gate_result::GateResult;
 use super::undone::Undone;
 use super::{RunKey, RunTable, safety_gate, service_gate};
-use crate::intervals;
+use crate::looks::{Decision, GATE_SEEDS_MIN, Sample};
 use crate::options::goal::Requirement;
+use crate::options::vacuous;
 
 /// A limit on how much worse than the baseline a candidate may be on one metric.
 #[derive(Clone, Debug, PartialEq)]
@@ -101,10 +103,31 @@ impl Gate {
         others.map(|candidate| self.evaluate(found, runs, candidate)).collect()
     }
 
+    /// Returns the reason why no run can fail this gate, or none can pass it. The metric must have its full name.
+    pub(super) fn vacuity(&self) -> Option<String> {
+        let Gate { metric, text, .. } = self;
+        let greatest = vacuous::greatest(metric)?;
+        let (is_beyond, limit) = match self.relative {
+            true => (self.bound < -1.0 || self.bound == -1.0 && !self.is_upper_bound, "100%"),
+            false => (self.bound.abs() >= greatest, "1"),
+        };
+        let verb = if (self.bound > 0.0) == self.is_upper_bound { "fail" } else { "pass" };
+        let range = if self.relative { "is never negative" } else { "is a share from 0 to 1" };
+        let hint =
+            vacuous::in_percent(text, self.bound).unwrap_or(format!("write a difference below {limit}"));
+        is_beyond.then(|| format!("no run can {verb} the gate {text}, because {metric} {range}; {hint}"))
+    }
+
     /// Returns the loss that the gate allows from this mean of the baseline. A gate that requires a gain allows none.
     pub(super) fn allowance(&self, baseline: f64) -> f64 {
         let loss = if self.is_upper_bound { self.bound } else { -self.bound };
         loss.max(0.0) * if self.relative { baseline } else { 1.0 }
+    }
+
+    /// Returns whether a result's mean hints at a failure.
+    pub(super) fn is_beyond(&self, result: &GateResult) -> bool {
+        result.lacks > 0
+            || self.excess(&[result.baseline + result.difference.mean], &[result.baseline])[0] > 0.0
     }
 
     /// Formats that loss as a gate states it, without the sign.
@@ -114,9 +137,9 @@ impl Gate {
 
     /// Returns whether a candidate's run may pass only because of unfinished work. It may leave as much as the baseline's,
     /// unless that leaves the metric without an upper bound.
-    fn rests_on_undone_work(&self, found: &Comparison, runs: &RunTable, candidate: usize, seed: u64) -> bool {
-        let [own, base] = [candidate, found.baseline].map(|candidate| runs.get(RunKey { seed, candidate }));
-        let of_baseline = |seed: &u64| runs.get(RunKey { seed: *seed, candidate: found.baseline });
+    fn rests_on_undone_work(&self, found: &Comparison, runs: &RunTable, pair: [usize; 2], seed: u64) -> bool {
+        let [own, base] = pair.map(|candidate| runs.get(RunKey { seed, candidate }));
+        let of_baseline = |seed: &u64| runs.get(RunKey { seed: *seed, candidate: pair[1] });
         // A few stragglers decide nothing if the baseline has some too.
         let shares_stragglers =
             || found.seeds.iter().filter_map(of_baseline).any(|run| run.unbounded.contains(&self.metric));
@@ -128,70 +151,93 @@ impl Gate {
         })
     }
 
-    fn evaluate(&self, found: &Comparison, runs: &RunTable, candidate: usize) -> GateResult {
-        let value = |seed: u64, candidate| {
-            // Ignore runs that hit a limit: their metrics are incomplete.
-            let whole = runs.get(RunKey { seed, candidate }).filter(|world| world.limit.is_none());
-            whole.and_then(|world| world.value(&self.metric))
-        };
-        let has_policy_error = |seed: u64| {
-            let pair = [candidate, found.baseline].map(|candidate| runs.get(RunKey { seed, candidate }));
-            pair.into_iter().flatten().any(|run| run.has_policy_error())
-        };
-        let (mut values, mut base, mut lacks, mut gains) = (Vec::new(), Vec::new(), 0, 0);
-        for &seed in &found.seeds {
-            match (value(seed, candidate), value(seed, found.baseline)) {
-                (Some(a), Some(b)) => {
-                    values.push(a);
-                    base.push(b);
-                }
-                (None, Some(_)) => lacks += 1,
-                _ if has_policy_error(seed) => lacks += 1,
-                (Some(_), None) => gains += 1,
-                (None, None) => {}
-            }
+    /// Returns the values of a candidate and of its rival. Runs that hit a limit have none.
+    fn values(&self, runs: &RunTable, pair: [usize; 2], seed: u64) -> [Option<f64>; 2] {
+        pair.map(|candidate| {
+            let whole = runs.get(RunKey { seed, candidate }).filter(|run| run.limit.is_none());
+            whole?.value(&self.metric).filter(|value| value.is_finite())
+        })
+    }
+
+    /// Counts the seeds in which the first of a pair lacks its rival's metric. With `counts_undone`, it includes those in
+    /// which undone work may flatter it.
+    fn lacks(&self, found: &Comparison, runs: &RunTable, pair: [usize; 2], counts_undone: bool) -> u64 {
+        let undone =
+            |metrics: &[String]| pair.map(|own| Undone::of(runs, found.seeds.iter().copied(), own, metrics));
+        let [own, rival] = undone(&Vec::from_iter(found.metrics.keys().cloned()));
+        let [own_reach, rival_reach] = undone(std::slice::from_ref(&self.metric));
+        if counts_undone && (own.loses_more_than(&rival) || own_reach.misses_more_than(&rival_reach)) {
+            return found.seeds.len() as u64;
         }
-        // Compute how far each run exceeds the bound. A relative bound uses the baseline's value for the same seed, so
-        // the interval includes the baseline's sampling error.
-        let allowed = |base: f64| base + if self.relative { self.bound * base } else { self.bound };
+        let lacks = |&&seed: &&u64| {
+            let mut both = pair.into_iter().filter_map(|candidate| runs.get(RunKey { seed, candidate }));
+            matches!(self.values(runs, pair, seed), [None, Some(_)])
+                || both.any(|run| run.has_policy_error())
+                || counts_undone && self.rests_on_undone_work(found, runs, pair, seed)
+        };
+        found.seeds.iter().filter(lacks).count() as u64
+    }
+
+    /// Counts the seeds in which the baseline lacks the metric and serves fewer operations, as after a repair.
+    fn gains(&self, found: &Comparison, runs: &RunTable, pair: [usize; 2]) -> u64 {
+        let is_gain = |&&seed: &&u64| {
+            let [own, base] = pair.map(|candidate| runs.value(RunKey { seed, candidate }, AVAILABILITY));
+            matches!(self.values(runs, pair, seed), [Some(_), None]) && own > base
+        };
+        found.seeds.iter().filter(is_gain).count() as u64
+    }
+
+    /// Returns how far each run exceeds the bound. A relative bound uses the baseline's value for the same seed, so the
+    /// interval includes the baseline's sampling error.
+    fn excess(&self, values: &[f64], base: &[f64]) -> Vec<f64> {
+        let allowed = |base: f64| if self.relative { self.bound * base.abs() } else { self.bound };
         let sign = if self.is_upper_bound { 1.0 } else { -1.0 };
-        let beyond: Vec<f64> = values.iter().zip(&base).map(|(a, b)| sign * (a - allowed(*b))).collect();
-        let difference = intervals::of_difference(&self.metric, Difference::of(&values, &base));
-        let mut excess = Difference::of(&beyond, &vec![0.0; beyond.len()]);
-        if FailureRate::of_metric(&self.metric).is_some() {
-            excess.ci95 = excess.ci95.max(difference.ci95);
-        }
+        values.iter().zip(base).map(|(own, base)| sign * (own - base - allowed(*base))).collect()
+    }
+
+    fn evaluate(&self, found: &Comparison, runs: &RunTable, candidate: usize) -> GateResult {
+        let pair = [candidate, found.baseline];
+        let both = found.seeds.iter().map(|&seed| self.values(runs, pair, seed));
+        let (values, base): (Vec<f64>, Vec<f64>) = both.filter_map(|[own, base]| own.zip(base)).unzip();
         let baseline = base.iter().sum::<f64>() / (base.len() as f64).max(1.0);
-        // Tolerate floating-point rounding error.
-        let epsilon = 1e-9 * baseline.abs();
-        if excess.mean <= epsilon {
-            lacks += found
-                .seeds
-                .iter()
-                .filter(|seed| self.rests_on_undone_work(found, runs, candidate, **seed))
-                .count() as u64;
-            let metrics: Vec<String> = found.metrics.keys().cloned().collect();
-            let undone = |candidate| Undone::of(runs, found.seeds.iter().copied(), candidate, &metrics);
-            let alone = std::slice::from_ref(&self.metric);
-            let reach = |candidate| Undone::of(runs, found.seeds.iter().copied(), candidate, alone);
-            if undone(candidate).loses_more_than(&undone(found.baseline))
-                || reach(candidate).misses_more_than(&reach(found.baseline))
-            {
-                lacks = found.seeds.len() as u64;
-            }
+        let gains = self.gains(found, runs, pair);
+        // One scenario has the same run for every seed, so no further seed can differ.
+        let is_same = found.scenarios[candidate].2 == found.scenarios[found.baseline].2 && values == base;
+        let (mut by_interval, ci95) = found.looks.decide(Sample {
+            excess: &self.excess(&values, &base),
+            // Tolerate floating-point rounding error.
+            tolerance: 1e-9 * baseline.abs(),
+            is_rate: FailureRate::of_metric(&self.metric).is_some() && !self.relative && !is_same,
+            seeds_min: if is_same { 1 } else { GATE_SEEDS_MIN.saturating_sub(gains) },
+        });
+        if values.is_empty() && gains < GATE_SEEDS_MIN {
+            by_interval = Decision::Undecided;
         }
-        GateResult {
+        let [lacks, of_baseline] = [pair, [found.baseline, candidate]]
+            .map(|pair| self.lacks(found, runs, pair, by_interval != Decision::Fails));
+        let lacks_more = lacks > of_baseline
+            && (lacks == found.seeds.len() as u64 || sign_test(lacks, of_baseline) < LEVEL);
+        let decision = match by_interval {
+            _ if lacks_more => Decision::Fails,
+            Decision::Passes if lacks > 0 => Decision::Undecided,
+            decision => decision,
+        };
+        let ci95 = if values == base && self.relative { 0.0 } else { ci95 };
+        let mut result = GateResult {
             gate: self.text.clone(),
             candidate: found.labels[candidate].clone(),
-            passes: lacks == 0 && (gains > 0 || !values.is_empty()) && excess.mean <= epsilon,
-            is_sure: lacks > 0
-                || values.is_empty()
-                || excess.worlds > 1 && (excess.mean.abs() > excess.ci95 || excess.ci95 == 0.0),
-            lacks,
+            decision,
+            by_interval,
+            doubt: None,
+            lacks: if by_interval == Decision::Fails && !lacks_more { 0 } else { lacks },
             gains,
-            difference,
+            difference: Difference { ci95, ..Difference::of(&values, &base) },
             baseline,
+        };
+        if found.stopped {
+            result.cast_doubt("the comparison was stopped; run the command again");
         }
+        result
     }
 }
 
@@ -226,6 +272,23 @@ mod tests {
         assert_eq!(read("latency_ms_p99<=-10%"), (true, -0.1, true));
         assert_eq!(read("availability>=-0.001"), (false, -0.001, false));
         assert_eq!(read("messages<=0%"), (true, 0.0, true));
+    }
+
+    #[test]
+    fn a_gate_must_be_able_to_fail_and_to_pass() {
+        let vacuity = |text: &str| text.parse::<Gate>().expect(text).vacuity().unwrap_or_default();
+        for (text, says) in [
+            ("availability>=-2", "no run can fail the gate availability>=-2"),
+            ("error_rate<=+1", "did you mean 'error_rate<=+1%'?"),
+            ("throughput_per_s>=-100%", "no run can fail"),
+            ("availability>=+5", "no run can pass"),
+            ("latency_ms_p99<=-150%", "no run can pass"),
+        ] {
+            assert!(vacuity(text).contains(says), "{text}: {}", vacuity(text));
+        }
+        for text in ["availability>=-0.5", "error_rate<=+200%", "latency_ms_p99<=+5", "lost_writes<=-100%"] {
+            assert_eq!(vacuity(text), "");
+        }
     }
 
     #[test]

@@ -13,6 +13,7 @@ use super::reservations::Reservations;
 use super::{Candidate, Comparison, Gate, Metric, Plan, RunTable, analyze, hidden};
 use crate::bad_days::{BadDay, Severity};
 use crate::harm::{Harm, Loss, Pair};
+use crate::looks::Looks;
 use crate::varied::caveats;
 
 /// The families of metrics that can explain a regression: amplified and failed calls, the critical path, and marks.
@@ -35,7 +36,7 @@ pub struct Judged {
     pub found: Comparison,
     pub runs: RunTable,
     pub reservations: Reservations,
-    /// A sentence for each gate that passes although its mean is beyond its bound.
+    /// A sentence for each gate that passes although its runs do not show that.
     pub waivers: Vec<String>,
     /// The comparison in the main metrics, which count for a regression whichever the user selects.
     main: Answers,
@@ -52,7 +53,7 @@ pub struct Regression {
 impl Plan {
     pub(super) fn with_first_seeds(&self, count: u64) -> Plan {
         let seeds = self.seeds.start..self.seeds.end.min(self.seeds.start.saturating_add(count));
-        Plan { seeds, precision: None, ..self.clone() }
+        Plan { seeds, precision: None, looks: Looks::up_to(self.looks.seeds_max), ..self.clone() }
     }
 
     /// Returns the losses of a candidate against a rival in `runs`, proven or not.
@@ -156,9 +157,9 @@ impl Judged {
 
     /// Replaces the results of the gates, and their sentences.
     pub(super) fn set_gates(&mut self, results: Vec<GateResult>) {
-        let Comparison { conclusions, passages, labels, .. } = &mut self.found;
+        let Comparison { conclusions, passages, .. } = &mut self.found;
         conclusions.truncate(conclusions.len() - passages.len());
-        conclusions.extend(results.iter().map(|result| self.reservations.of_gate(result, labels)));
+        conclusions.extend(results.iter().map(GateResult::summary));
         *passages = results;
     }
 

@@ -6,7 +6,7 @@
 //! [`study`] takes a request and returns the findings. [`mod@file`] reads comparison files, `grid` builds the
 //! candidates and `validate_metrics` validates metric names. A campaign executes the runs. `analyze` analyzes them,
 //! `summary` summarizes the results and `gate` checks regression limits, with `safety_gate` and `service_gate`.
-//! `undone` keeps unfinished work from winning, and `hidden` names the losses that a total hides. `ranges` repeats a
+//! `decide` adds the seeds that those need. `undone` keeps unfinished work from winning, and `hidden` names the losses that a total hides. `ranges` repeats a
 //! comparison across the unknown numbers, which leaves `reservations` about its `answers`. `judged` holds the result of
 //! one day, and `all_days` searches the bad ones.
 
@@ -16,6 +16,7 @@ mod answers;
 #[cfg(test)]
 mod calibration;
 pub(crate) mod comparison;
+mod decide;
 pub mod dominance;
 pub mod file;
 mod gate;
@@ -42,6 +43,7 @@ use scenarios::campaigns::seeds::{SeedShard, Seeds};
 use scenarios::format::error::ScenarioError;
 use scenarios::format::validated::ValidScenario;
 
+use crate::looks::Looks;
 use crate::options::goal::Requirement;
 
 pub use crate::options::metric::Metric;
@@ -68,6 +70,8 @@ pub struct Plan {
     pub precision: Option<f64>,
     /// Maximum number of seeds to use to reach `precision`.
     pub seeds_max: u64,
+    /// The looks that decide the gates and the bounds.
+    pub looks: Looks,
     /// The shard of the seeds that this process runs.
     pub part: SeedShard,
     /// Fraction by which a smaller or cheaper candidate may trail the best and still be recommended.

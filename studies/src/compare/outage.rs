@@ -73,6 +73,7 @@ mod tests {
 
     use crate::compare::dominance::MARGIN;
     use crate::compare::{Comparison, Metric, Plan};
+    use crate::looks::Looks;
 
     /// A service that handles 100 requests per second per instance, under a load of 250.
     const SHOP: &str = r#"(
@@ -109,6 +110,7 @@ mod tests {
             seeds: 1..13,
             precision: None,
             seeds_max: 100,
+            looks: Looks::default(),
             part: SeedShard::WHOLE,
             margin: MARGIN,
         };

@@ -10,10 +10,11 @@ use scenarios::campaigns::Campaign;
 use scenarios::format::error::ScenarioError;
 
 use super::answers::{Answers, Evidence, Question};
+use super::decide::Gating;
 use super::reservations::{Flip, Reservation, Reservations, Sample};
 use super::{Candidate, Gate, Plan, RunKey, RunTable, analyze};
 
-/// Most seeds of a comparison at one value of a number.
+/// Most seeds of a comparison at one value of a number, unless a gate or a bound needs more.
 const SEEDS_MAX: u64 = 20;
 /// The number of seeds that tell whether a value changes anything.
 const SEEDS_TO_SCREEN: u64 = 3;
@@ -77,20 +78,24 @@ struct Prober<'a, 'c> {
 }
 
 impl Prober<'_, '_> {
-    fn run(&mut self, values: &[(&Unknown, f64)], seeds: u64) -> Result<(Plan, RunTable), ScenarioError> {
-        let plan = with_values(self.plan.with_first_seeds(seeds), values)?;
-        let (_, runs) = plan.run(self.campaign);
+    fn plan(&self, values: &[(&Unknown, f64)], seeds: u64) -> Result<Plan, ScenarioError> {
+        with_values(self.plan.with_first_seeds(seeds), values)
+    }
+
+    fn check_policies(values: &[(&Unknown, f64)], runs: &RunTable) -> Result<(), ScenarioError> {
         if let Some(reason) = runs.policy_error() {
             let values =
                 Vec::from_iter(values.iter().map(|(number, value)| format!("{}={value}", number.name)));
             return Err(ScenarioError::Comparison(format!("with {}, a run {reason}", values.join(" and "))));
         }
-        Ok((plan, runs))
+        Ok(())
     }
 
     /// Returns the comparison at these values, or `None` if its first runs are within 1% of those at the scenario's.
     fn probe(&mut self, values: &[(&Unknown, f64)]) -> Result<Option<Answers>, ScenarioError> {
-        let (plan, runs) = self.run(values, SEEDS_TO_SCREEN)?;
+        let plan = self.plan(values, SEEDS_TO_SCREEN)?;
+        let (_, runs) = plan.run(self.campaign);
+        Self::check_policies(values, &runs)?;
         let names: Vec<String> = plan
             .all_metrics()
             .into_iter()
@@ -112,7 +117,9 @@ impl Prober<'_, '_> {
         {
             return Ok(None);
         }
-        let (plan, runs) = self.run(values, SEEDS_MAX)?;
+        let gating = Gating { gates: self.gates, has_waivers: false };
+        let (plan, _, runs) = self.plan(values, SEEDS_MAX)?.decide(gating, self.campaign);
+        Self::check_policies(values, &runs)?;
         let mut answers = analyze::answers(&plan, &runs, &Reservations::default());
         answers.found = answers.found.gated(self.gates, &runs);
         // A gate that is added only at these values counts against the first one.

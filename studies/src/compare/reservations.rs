@@ -252,8 +252,13 @@ impl Reservations {
             }
         }
         for passage in &mut found.passages {
-            found.conclusions.push(self.of_gate(passage, &found.labels));
-            passage.passes &= self.failing(passage, &found.labels).is_empty();
+            let numbers = self.failing(passage, &found.labels).join(", ");
+            if !numbers.is_empty() {
+                passage.cast_doubt(&format!(
+                    "it does not pass at some values of the unknown {numbers}; measure that, and give it with --set"
+                ));
+            }
+            found.conclusions.push(passage.summary());
         }
     }
 
@@ -262,18 +267,6 @@ impl Reservations {
         let flips =
             self.questions.get(&Question::Gate(passage.gate.clone())).into_iter().flat_map(|own| &own.flips);
         self.numbers_of(flips.filter(|flip| labels[flip.candidate] == passage.candidate))
-    }
-
-    /// Returns the sentence about a gate.
-    #[must_use]
-    pub fn of_gate(&self, passage: &GateResult, labels: &[String]) -> String {
-        match self.failing(passage, labels).join(", ").as_str() {
-            "" => passage.summary(),
-            numbers => format!(
-                "gate {}: {} FAILS at some values of the unknown {numbers}",
-                passage.gate, passage.candidate
-            ),
-        }
     }
 
     pub(super) fn entries(&self, found: &Comparison) -> Vec<RangeEntry> {

@@ -9,6 +9,7 @@ use super::comparison::Comparison;
 use super::gate_result::GateResult;
 use super::{RunKey, RunTable};
 use crate::intervals;
+use crate::looks::Decision;
 
 /// Returns the names of the safety checks that a candidate's scenario expects to hold.
 pub(super) fn promises(candidate: &Candidate) -> Vec<String> {
@@ -38,14 +39,6 @@ fn judge(found: &Comparison, runs: &RunTable, candidate: usize, check: &str) -> 
         return None;
     }
     let metric = rate.metric();
-    Some(GateResult {
-        gate: format!("{metric}<=+0"),
-        candidate: found.labels[candidate].clone(),
-        passes: false,
-        is_sure: true,
-        lacks: 0,
-        gains: 0,
-        difference: intervals::of_difference(&metric, Difference::of(&failures, &vec![0.0; failures.len()])),
-        baseline: 0.0,
-    })
+    let difference = intervals::of_difference(&metric, Difference::of(&failures, &vec![0.0; failures.len()]));
+    Some(GateResult::added(format!("{metric}<=+0"), &found.labels[candidate], Decision::Fails, difference))
 }

@@ -12,6 +12,7 @@ use super::standing::Standing;
 use super::undone::none_may_win;
 use crate::harm::shortfall::Shortfalls;
 use crate::intervals;
+use crate::looks::Decision;
 
 /// Returns the minimum number of seeds for a significant result. With fewer, even winning on every seed could be
 /// chance, given the number of pairs tested.
@@ -457,14 +458,17 @@ fn bound_summary(found: &Comparison, bound: &Bound) -> String {
         let labels: Vec<String> = of(wanted);
         (!labels.is_empty()).then(|| format!("{words} {}", labels.join(", ")))
     });
-    format!("{}: {}", bound.text, words.collect::<Vec<_>>().join("; "))
+    let remedy = match bound.by_interval.contains(&Decision::Undecided) {
+        true => format!("; to decide that, raise --seeds beyond {}", found.seeds.len()),
+        false => String::new(),
+    };
+    format!("{}: {}{remedy}", bound.text, words.collect::<Vec<_>>().join("; "))
 }
 
 /// Recommends the best candidate by the first metric among those that meet all bounds. If the first metric has a bound
 /// too, recommends the smallest of those candidates instead.
 fn best_within_bounds(plan: &Plan, found: &Comparison, standing: &Standing) -> Option<String> {
-    let keeps =
-        |c: &usize| standing.sound[*c] && found.bounds.iter().all(|bound| bound.kept[*c] == Some(true));
+    let keeps = |c: &usize| standing.sound[*c] && found.meets_bounds(*c);
     let name = &plan.metrics.first()?.name;
     let serves = |c: &usize| standing.shortfalls.against(*c, &[name]).is_none();
     let among: Vec<usize> = (0..found.labels.len()).filter(keeps).filter(serves).collect();

@@ -155,6 +155,15 @@ impl SavedRun {
         self.candidates[candidate].failed().next().is_some()
     }
 
+    /// Returns whether a candidate is free of the baseline's failure, with the saved seed and with those in `runs`. If the
+    /// baseline does not fail, the saved run must not fail with the candidate either.
+    pub(crate) fn is_cured(&self, baseline: usize, candidate: usize, runs: &RunTable) -> bool {
+        let before = &self.candidates[baseline];
+        let Some(check) = before.failed().next() else { return !self.fails_with(candidate) };
+        self.candidates[candidate].effect(before) == Some(Effect::Cured)
+            && self.other_seeds(runs, FailureRate::Check(&check.name), candidate).hits == 0
+    }
+
     /// Returns the first candidate that cures the run.
     pub fn first_cure(&self, baseline: usize) -> Option<usize> {
         self.candidates.iter().position(|own| own.effect(&self.candidates[baseline]) == Some(Effect::Cured))

@@ -186,7 +186,7 @@ impl Pair<'_> {
     }
 
     /// Returns the seeds in which both have a value, each with those of the rival and of the candidate.
-    pub(super) fn values(&self, read: Reading<'_>) -> Vec<(u64, [f64; 2])> {
+    pub(crate) fn values(&self, read: Reading<'_>) -> Vec<(u64, [f64; 2])> {
         let of = |seed, candidate| read(self.runs.get(RunKey { seed, candidate })?);
         self.seeds
             .iter()

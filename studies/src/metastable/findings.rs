@@ -4,9 +4,10 @@ use scenarios::campaigns::caveat_tally::CaveatTally;
 use scenarios::campaigns::{Campaign, RunTable};
 use scenarios::format::error::ScenarioError;
 use scenarios::format::validated::ValidScenario;
+use scenarios::runner::caveats::Caveat;
 
 use super::setup::Setup;
-use super::{Probe, Search, StabilityMap};
+use super::{Probe, Region, Search, StabilityMap};
 use crate::findings::failed_checks::FailedChecks;
 
 pub struct Findings {
@@ -37,9 +38,15 @@ impl Setup {
 }
 
 impl Findings {
+    /// Returns whether the search ran to its end, and found the region of every load.
+    #[must_use]
+    pub fn is_as_expected(&self) -> bool {
+        !self.map.stopped && self.map.regions.iter().all(|(_, region)| *region != Region::Unknown)
+    }
+
     fn new(setup: Setup, mut map: StabilityMap, trials: &Trials) -> Findings {
         let labels: Vec<String> = trials.probes.iter().map(|probe| probe.settings.join(" ")).collect();
-        let caveats = trials.runs.caveats(|probe| Some(labels.get(probe)?));
+        let caveats = trials.runs.caveats(|probe| Some(labels.get(probe)?)).without(&Caveat::NoCheck);
         let checks = FailedChecks::of(labels, &trials.runs);
         map.conclusions.extend(checks.sentences("trials"));
         Findings { setup, map, caveats, checks }

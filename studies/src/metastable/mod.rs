@@ -25,6 +25,7 @@ use scenarios::campaigns::{Campaign, RunKey, RunSummary, RunTable};
 use scenarios::format::error::ScenarioError;
 use scenarios::format::validated::{ValidScenario, erased};
 use scenarios::resolve::load;
+use scenarios::runner::caveats::Caveat;
 use scenarios::runner::replay::command;
 
 use crate::bisection;
@@ -58,6 +59,8 @@ struct Bracket {
     /// Fraction of runs that must stay unrecovered for a trigger to count as causing a metastable failure. Normally one
     /// half. If even the longest trigger leaves fewer unrecovered, any fraction above `base_failure_rate` counts.
     threshold: f64,
+    /// Whether the longest trigger had no effect in most runs, so that their recovery shows nothing.
+    is_idle: bool,
 }
 
 /// The settings of a scenario that a search ran.
@@ -124,6 +127,9 @@ impl<'a, 'b> Search<'a, 'b> {
                 if extreme == range.high && share < MAJORITY {
                     brackets[i].threshold = brackets[i].above_base_rate();
                 }
+                if extreme == range.high {
+                    brackets[i].is_idle = self.is_idle(&brackets[i].site)?;
+                }
                 brackets[i].narrow(extreme, share);
             }
         }
@@ -135,6 +141,19 @@ impl<'a, 'b> Search<'a, 'b> {
         let min_sizes =
             if self.campaign.is_stopped() { Vec::new() } else { self.size_thresholds(&brackets)? };
         Ok(stability_map::map(self.setup, &brackets, min_sizes, self.campaign.is_stopped()))
+    }
+
+    /// Returns whether the longest trigger was not injected, or had no effect, in most runs.
+    fn is_idle(&self, site: &GridPoint) -> Result<bool, ScenarioError> {
+        let hash = self.scenario(site, Some(self.setup.duration.high))?.hash;
+        let seeds = &self.setup.seeds;
+        let is_of_trigger = |caveat: &Caveat| {
+            matches!(caveat, Caveat::FaultNeverInjected { faults, .. } | Caveat::FaultWithoutEffect { faults, .. }
+                if faults.contains(&self.setup.fault))
+        };
+        let runs = self.cache.range((hash.clone(), seeds.start)..(hash, seeds.end));
+        let idle = runs.filter(|(_, run)| run.caveats.iter().any(is_of_trigger)).count() as u64;
+        Ok(2 * idle > seeds.end - seeds.start)
     }
 
     /// Narrows each bracket that has both ends.
@@ -161,7 +180,9 @@ impl<'a, 'b> Search<'a, 'b> {
     fn try_shorter(&mut self, brackets: &mut [Bracket]) -> Result<(), ScenarioError> {
         let range = &self.setup.duration;
         let step = |i: i32| three_digits(range.low * libm::pow(range.high / range.low, f64::from(i) / 4.0));
-        let is_open = |bracket: &Bracket| bracket.base_failure_rate < MAJORITY && bracket.stuck.is_none();
+        let is_open = |bracket: &Bracket| {
+            bracket.base_failure_rate < MAJORITY && bracket.stuck.is_none() && !bracket.is_idle
+        };
         let open = (0..brackets.len()).filter(|i| is_open(&brackets[*i]));
         let wanted: Vec<(usize, Option<f64>)> = open
             .flat_map(|i| (0..4).map(move |quarter| (i, quarter)))
@@ -274,7 +295,14 @@ impl<'a, 'b> Search<'a, 'b> {
 
 impl Bracket {
     fn at(site: GridPoint) -> Bracket {
-        Bracket { site, recovers: None, stuck: None, base_failure_rate: 1.0, threshold: MAJORITY }
+        Bracket {
+            site,
+            recovers: None,
+            stuck: None,
+            base_failure_rate: 1.0,
+            threshold: MAJORITY,
+            is_idle: false,
+        }
     }
 
     /// Returns a threshold just above the fraction of runs that are unhealthy without the trigger.

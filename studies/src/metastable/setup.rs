@@ -17,6 +17,7 @@ use sim_core::{Distribution, Load, SimDuration};
 use super::Value;
 use crate::options::goal::Requirement;
 use crate::options::parameter::{Parameter, Range, Unit, Values};
+use crate::options::vacuous;
 use crate::refuse;
 
 /// User options for a metastability search. Omitted options are derived from the scenario.
@@ -132,6 +133,7 @@ impl Setup {
             Some(recovered) => recovered,
             None => default_recovery(&base)?,
         };
+        vacuous::check(std::slice::from_ref(&recovered))?;
         wanted.size.iter().chain(&wanted.load).try_for_each(require_numeric)?;
         let load = wanted.load.or_else(|| default_load(&base));
         let size_range = wanted.size.as_ref().and_then(|parameter| match &parameter.values {

@@ -17,6 +17,8 @@ pub enum Region {
     Vulnerable,
     /// Unhealthy even without a trigger, in at least some runs.
     Overloaded,
+    /// No trigger had an effect, so the load is in no region.
+    Unknown,
 }
 
 /// How long a trigger must last to cause a metastable failure, at one load and trigger size.
@@ -27,6 +29,8 @@ pub enum Threshold {
     Overloaded,
     /// The system recovers even from the longest trigger.
     Never,
+    /// The trigger had no effect in most runs.
+    Unknown,
     /// The system does not recover even from the shortest trigger.
     Shortest {
         /// Shortest duration tried, in nanoseconds.
@@ -65,7 +69,7 @@ pub struct Column {
 pub struct StabilityMap {
     /// Duration thresholds, ordered by load and then by trigger size.
     pub columns: Vec<Column>,
-    /// Each load with its classification: stable, vulnerable or overloaded.
+    /// Each load with its classification: stable, vulnerable, overloaded or unknown.
     pub regions: Vec<(Option<Value>, Region)>,
     /// Smallest trigger size that prevents recovery, by load.
     pub least_sizes: Vec<SizeThreshold>,
@@ -118,13 +122,15 @@ pub(super) fn map(
     for column in &columns {
         let region = match column.threshold {
             Threshold::Overloaded => Region::Overloaded,
-            Threshold::Never if column.unwell_share > 0.0 => Region::Overloaded,
+            Threshold::Never | Threshold::Unknown if column.unwell_share > 0.0 => Region::Overloaded,
+            Threshold::Unknown => Region::Unknown,
             Threshold::Never => Region::Stable,
             _ => Region::Vulnerable,
         };
         match regions.last_mut() {
             Some((load, worst)) if *load == column.load => {
-                if region != Region::Stable {
+                // A size without an effect, such as a factor of 1, says nothing beside the others.
+                if *worst == Region::Unknown || !matches!(region, Region::Stable | Region::Unknown) {
                     *worst = region;
                 }
             }
@@ -140,6 +146,7 @@ pub(super) fn map(
 fn threshold(bracket: &Bracket) -> Threshold {
     match (bracket.base_failure_rate >= MAJORITY, bracket.recovers, bracket.stuck) {
         (true, _, _) => Threshold::Overloaded,
+        (false, _, None) if bracket.is_idle => Threshold::Unknown,
         (false, _, None) => Threshold::Never,
         (false, None, Some((stuck_ns, stuck_share))) => Threshold::Shortest { stuck_ns, stuck_share },
         (false, Some((recovers_ns, recovers_share)), Some((stuck_ns, stuck_share))) => {
@@ -195,6 +202,7 @@ fn conclude(setup: &Setup, columns: &[Column], regions: &[(Option<Value>, Region
         (Region::Stable, "stable: every run recovers from the longest trigger"),
         (Region::Vulnerable, "vulnerable: healthy, but some triggers cause a lasting failure"),
         (Region::Overloaded, "overloaded: unhealthy without any trigger"),
+        (Region::Unknown, "unknown: the trigger had no effect; choose another fault or target"),
     ] {
         if let Some(loads) = span(of(region).map(|(load, _)| name(load)).collect::<Vec<_>>()) {
             sentences.push(format!("{words} — {loads}"));
@@ -226,7 +234,7 @@ fn conclude(setup: &Setup, columns: &[Column], regions: &[(Option<Value>, Region
                     setup.duration.text(stuck),
                     few(stuck_share)
                 ),
-                Threshold::Never | Threshold::Overloaded => continue,
+                Threshold::Never | Threshold::Overloaded | Threshold::Unknown => continue,
             });
         }
     }

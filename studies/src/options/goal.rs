@@ -4,11 +4,13 @@ use std::str::FromStr;
 
 use checks::metric::descriptor::Better;
 use checks::metric::direction::better;
+use checks::metric::failure_rate::FailureRate;
 use checks::metric::{self, declaration, is_known};
 use scenarios::syntax::nearest;
 use serde::{Deserialize, Serialize};
 
 use super::parameter::{Unit, quantity};
+use crate::looks::{BOUND_SEEDS_MIN, Decision, Looks, Sample};
 
 /// A metric to minimize or maximize.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -75,6 +77,19 @@ impl Requirement {
     #[must_use]
     pub fn holds(&self, mean: f64) -> bool {
         mean == self.bound && self.or_equal || if self.below { mean < self.bound } else { mean > self.bound }
+    }
+
+    /// Decides whether the mean behind these values satisfies the bound.
+    pub(crate) fn decide(&self, values: &[f64], looks: Looks) -> Decision {
+        let sign = if self.below { 1.0 } else { -1.0 };
+        let excess: Vec<f64> = values.iter().map(|value| sign * (value - self.bound)).collect();
+        let sample = Sample {
+            excess: &excess,
+            tolerance: if self.or_equal { 0.0 } else { -f64::MIN_POSITIVE },
+            is_rate: FailureRate::of_metric(&self.metric).is_some(),
+            seeds_min: BOUND_SEEDS_MIN,
+        };
+        looks.decide(sample).0
     }
 
     /// Returns the amount by which `mean` violates the bound, as a fraction of the bound. Returns 0 if the bound is

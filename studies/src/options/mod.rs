@@ -6,4 +6,5 @@ pub mod metric;
 pub mod metric_names;
 mod named_check;
 pub mod parameter;
+pub(crate) mod vacuous;
 pub mod vary;

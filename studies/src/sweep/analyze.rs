@@ -8,6 +8,7 @@ use checks::stats::summary::Summary;
 use indexmap::IndexMap;
 
 use super::Plan;
+use super::bounds::Unproven;
 use super::conclusions::conclude;
 pub use super::sensitivity::Sensitivity;
 use super::sensitivity::sensitivity;
@@ -51,7 +52,7 @@ pub struct PointResult {
     pub worlds: u64,
     /// Summary statistics of each requested metric.
     pub metrics: IndexMap<String, Summary>,
-    /// The bounds that this point's means violate.
+    /// The bounds that this point's means violate, or that further seeds did not confirm.
     pub breaks: Vec<String>,
     /// Number of runs whose verdict differed from the scenario's expectation.
     pub unexpected: u64,
@@ -143,12 +144,21 @@ fn completed_seeds(plan: &Plan, known: &RunTable, candidate: usize, until: u64) 
 }
 
 /// Analyzes the runs with seeds below `until`, and the confirmation runs with the `fresh` seeds.
-pub(super) fn judge(plan: &Plan, known: &RunTable, until: u64, fresh: Range<u64>, stopped: bool) -> Sweep {
+pub(super) fn judge(
+    plan: &Plan,
+    known: &RunTable,
+    (until, fresh): (u64, Range<u64>),
+    unproven: &[Unproven],
+    stopped: bool,
+) -> Sweep {
     let metrics = plan.metrics();
     let listed = plan.listed_metrics(known);
-    let points: Vec<PointResult> = (0..plan.candidates.len())
+    let mut points: Vec<PointResult> = (0..plan.candidates.len())
         .map(|c| point(plan, known, c, completed_seeds(plan, known, c, until), &listed))
         .collect();
+    for own in unproven {
+        points[own.point].breaks.push(own.bound.clone());
+    }
     // Consider only the points with the most runs. Successive halving dropped the others in earlier rounds.
     let max_runs = points.iter().map(|point| point.worlds).max().unwrap_or(0);
     let last: Vec<usize> = (0..points.len()).filter(|c| points[*c].worlds == max_runs).collect();
@@ -169,7 +179,8 @@ pub(super) fn judge(plan: &Plan, known: &RunTable, until: u64, fresh: Range<u64>
     };
     let wanted = plan.spec.objective.as_ref().filter(|_| !stopped);
     let best = wanted.and_then(|_| order.iter().copied().find(keeps));
-    let all = ranked(plan, known, &plan.all_indexes(), plan.seeds.start..until);
+    let mut all = ranked(plan, known, &plan.all_indexes(), plan.seeds.start..until);
+    all.retain(|point| unproven.iter().all(|own| own.point != *point));
     let confirmed = best.zip(plan.spec.objective.as_ref()).and_then(|(best, objective)| {
         let other = *all.iter().take(2).find(|c| **c != best)?;
         let current = values(known, &fresh, best, &objective.metric);
@@ -191,6 +202,7 @@ pub(super) fn judge(plan: &Plan, known: &RunTable, until: u64, fresh: Range<u64>
     let mut sweep = Sweep { points, best, confirmed, front, sensitivity, conclusions: Vec::new(), stopped };
     if !stopped {
         sweep.conclusions = conclude(plan, known, &sweep, &undone, &may_win, &shortfalls);
+        sweep.conclusions.extend(unproven.iter().map(|own| own.sentence(plan)));
     }
     sweep
 }
@@ -250,9 +262,13 @@ fn pareto_front(points: &[PointResult], may_win: &[bool], a: &Objective, b: &Obj
 }
 
 impl Sweep {
-    /// Returns true if the sweep has an objective and ran to its end, but no point qualifies as the best.
+    /// Returns true if the sweep ran to its end, but no point meets the bounds or qualifies as the best.
     #[must_use]
     pub fn is_infeasible(&self, plan: &Plan) -> bool {
-        !self.stopped && plan.spec.objective.is_some() && self.best.is_none()
+        let has_winner = match plan.spec.objective {
+            Some(_) => self.best.is_some(),
+            None => self.points.iter().any(|point| point.breaks.is_empty()),
+        };
+        !self.stopped && !has_winner
     }
 }

@@ -157,19 +157,6 @@ fn recommendation(plan: &Plan, sweep: &Sweep, objective: &Objective, best: usize
         .map_or("–".into(), |stats| intervals::text(&objective.metric, stats));
     let kept: Vec<&str> = plan.requirements.iter().map(|r| r.text.as_str()).collect();
     let under = if kept.is_empty() { String::new() } else { format!(" under {}", kept.join(", ")) };
-    let unclear = |r: &&Requirement| {
-        let ends = |stats: &Summary| {
-            let [low, high] = intervals::ends(&r.metric, stats);
-            r.holds(low) != r.holds(high)
-        };
-        point.metrics.get(&r.metric).is_some_and(ends)
-    };
-    let unclear: Vec<&str> = plan.requirements.iter().filter(unclear).map(|r| r.text.as_str()).collect();
-    let perhaps = if unclear.is_empty() {
-        String::new()
-    } else {
-        format!("; the error is too large to tell whether it meets {}", unclear.join(", "))
-    };
     // Find the bounds that the mean meets but individual runs violate.
     let rare = |r: &&Requirement| {
         let breaks = |stats: &Summary| r.holds(stats.mean) && !(r.holds(stats.min) && r.holds(stats.max));
@@ -185,10 +172,5 @@ fn recommendation(plan: &Plan, sweep: &Sweep, objective: &Objective, best: usize
     } else {
         ""
     };
-    format!(
-        "{}{under}: {} ({stats}, {} runs{perhaps}{rare}{chosen})",
-        objective.words(),
-        point.label,
-        point.worlds
-    )
+    format!("{}{under}: {} ({stats}, {} runs{rare}{chosen})", objective.words(), point.label, point.worlds)
 }

@@ -2,13 +2,15 @@
 //!
 //! [`study`] takes a request and returns the [`Findings`].
 //! `options::parameter` defines what varies, `design` chooses the points, `options::goal` defines the objective and
-//! bounds, `analyze` analyzes the results, and `conclusions` words them. `threshold` adds points where a check begins to fail,
+//! bounds, `analyze` analyzes the results, and `conclusions` words them. `bounds` proves that the best point meets
+//! the bounds. `threshold` adds points where a check begins to fail,
 //! and `onsets` words those.
 //!
 //! With successive halving (Karnin, Koren and Somekh 2013; Jamieson and Talwalkar 2016), every point first runs on a
 //! few seeds. The better half continues with twice as many seeds, until one point is left.
 
 pub mod analyze;
+mod bounds;
 mod conclusions;
 pub(crate) mod design;
 pub mod document;
@@ -202,22 +204,30 @@ impl Plan {
             until = more.end;
             self.run_stage(&left, more, &mut runs, campaign);
         }
+        let is_whole = self.part == SeedShard::WHOLE;
+        let unproven =
+            if is_whole { bounds::unproven(self, &runs, until, Some(campaign)) } else { Vec::new() };
         let fresh = until..until.saturating_add(self.confirm);
         if self.confirm > 0 && !campaign.is_stopped() {
             let order = analyze::ranked(self, &runs, &self.all_indexes(), self.seeds.start..until);
-            let finalists: Vec<usize> = order.into_iter().take(2).collect();
+            let finalists: Vec<usize> = order
+                .into_iter()
+                .filter(|point| unproven.iter().all(|own| own.point != *point))
+                .take(2)
+                .collect();
             self.run_stage(&finalists, fresh.clone(), &mut runs, campaign);
         }
         // Skip seeds that never ran.
         let end = runs.end().max(self.seeds.start);
         let fresh = fresh.start.min(end)..fresh.end.min(end);
-        (analyze::judge(self, &runs, until.min(end), fresh, campaign.is_stopped()), runs)
+        (analyze::judge(self, &runs, (until.min(end), fresh), &unproven, campaign.is_stopped()), runs)
     }
 
     /// Analyzes the finished runs within the plan's seed range.
     #[must_use]
     pub fn judge(&self, runs: &RunTable) -> Sweep {
-        analyze::judge(self, runs, self.seeds.end, self.seeds.end..self.seeds.end, false)
+        let until = self.seeds.end;
+        analyze::judge(self, runs, (until, until..until), &bounds::unproven(self, runs, until, None), false)
     }
 
     /// Returns the indexes of all candidates.

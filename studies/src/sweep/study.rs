@@ -13,6 +13,7 @@ use super::{Findings, Plan, Spec, Sweep};
 use crate::options::goal::{Objective, Requirement};
 use crate::options::metric_names::{self, Completion};
 use crate::options::parameter::Parameter;
+use crate::options::vacuous;
 use crate::refuse;
 
 const DEFAULT_SEEDS: u64 = 20;
@@ -159,6 +160,7 @@ fn plan(request: &Request) -> Result<Plan, ScenarioError> {
     let default_seeds = if request.threshold.is_some() { THRESHOLD_SEEDS } else { DEFAULT_SEEDS };
     let seeds = request.seeds.clone().unwrap_or(1..default_seeds + 1);
     let plan = Plan::new(&request.scenario, &request.overrides, spec, seeds)?;
+    vacuous::check(&plan.requirements)?;
     Ok(Plan {
         halving: request.halving,
         confirm: request.confirm,

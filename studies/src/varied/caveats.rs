@@ -100,7 +100,9 @@ fn of_runs(candidates: &[Candidate], settings: &[Setting], runs: &RunTable) -> C
             continue;
         };
         let is_meant = |caveat: &Caveat| {
-            matches!(caveat, Caveat::FaultWithoutEffect { faults, .. } | Caveat::FaultNeverInjected { faults, .. }
+            // A study judges metrics, so it needs no checks.
+            *caveat == Caveat::NoCheck
+                || matches!(caveat, Caveat::FaultWithoutEffect { faults, .. } | Caveat::FaultNeverInjected { faults, .. }
                 if is_off(key.candidate, faults[0]))
         };
         let mut caveats: Vec<Caveat> =

@@ -75,7 +75,7 @@ fn draw_column(canvas: &mut Canvas, chart: &Chart, input: &Stability, load: usiz
         return;
     }
     let step = width / sizes.len().max(1) as f64;
-    for (i, tipping) in sizes.iter().enumerate() {
+    for (i, tipping) in sizes.iter().enumerate().filter(|(_, own)| **own != TriggerThreshold::Unknown) {
         // Each trigger size gets its own slice of the column. The slice stays blank above the longest trigger tested.
         let (from, to) = (left + step * i as f64, left + step * (i + 1) as f64);
         let split = tipping.stuck().unwrap_or(input.longest_ns);

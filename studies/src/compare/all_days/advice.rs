@@ -64,6 +64,10 @@ impl Review {
         let baseline = self.usual().found.baseline;
         let allowed = || all.balances.iter().filter(|own| all.objections[own.candidate].is_none());
         let doubted = all.balances.iter().find(|own| !own.unknowns.is_empty() && own.reversals.is_empty());
+        let is_undecided = |own: &Balance| {
+            matches!(all.objections[own.candidate], Some(Objection::UndecidedGate(..)))
+                && own.reversals.is_empty()
+        };
         if self.is_stopped() {
             Advice::Open("the comparison was stopped".into())
         } else if let Some(day) = self.days.iter().find(|day| day.is_incomplete()) {
@@ -76,6 +80,8 @@ impl Review {
             Advice::Choose
         } else if let Some(balance) = doubted {
             Advice::Open(format!("the answer depends on the unknown {}", balance.unknowns.join(", ")))
+        } else if all.balances.iter().any(is_undecided) {
+            Advice::Open("a gate is undecided".into())
         } else if let Some(objection) = &all.objections[baseline] {
             Advice::Open(format!("{} {}", self.label(baseline), self.objection(objection)))
         } else if allowed().any(|own| own.verdict() == Verdict::Trade) {
@@ -190,6 +196,9 @@ impl Review {
         match objection {
             Objection::Unsound => "fails checks, has outages or leaves work undone (as written)".into(),
             Objection::Gate(day, gate) => format!("breaks the gate {gate} ({})", self.days[*day].name()),
+            Objection::UndecidedGate(day, gate) => {
+                format!("leaves the gate {gate} undecided ({})", self.days[*day].name())
+            }
             Objection::Bound(day, bound) => format!("does not meet {bound} ({})", self.days[*day].name()),
         }
     }

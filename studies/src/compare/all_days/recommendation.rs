@@ -5,6 +5,7 @@ use crate::bad_days::{Duty, Severity};
 use crate::compare::analyze::prefers_smallest;
 use crate::compare::judged::Judged;
 use crate::harm::Harm;
+use crate::looks::Decision;
 
 /// A reason against a candidate that no gain outweighs. An index is that of a day.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -12,6 +13,7 @@ pub enum Objection {
     /// As written, it fails checks, has outages or leaves work undone.
     Unsound,
     Gate(usize, String),
+    UndecidedGate(usize, String),
     Bound(usize, String),
 }
 
@@ -89,16 +91,20 @@ fn objection(days: &[Judged], candidate: usize) -> Option<Objection> {
     }
     days.iter().enumerate().find_map(|(index, day)| {
         let label = &day.found.labels[candidate];
-        let gate = day.found.passages.iter().find(|gate| gate.candidate == *label && !gate.passes);
+        let open = day.found.passages.iter().filter(|gate| gate.candidate == *label && !gate.passes());
+        let gate = open.min_by_key(|gate| gate.decision != Decision::Fails);
         let bound = day.found.bounds.iter().find(|bound| match &day.day {
             None => bound.kept[candidate] != Some(true),
             Some(own) => {
                 (own.duty == Duty::Always
                     || own.severity < Severity::Extreme && bound.kept.contains(&Some(true)))
-                    && bound.kept[candidate] == Some(false)
+                    && bound.by_interval[candidate] != Decision::Passes
             }
         });
-        let gate = gate.map(|gate| Objection::Gate(index, gate.gate.clone()));
+        let gate = gate.map(|gate| match gate.decision {
+            Decision::Fails => Objection::Gate(index, gate.gate.clone()),
+            _ => Objection::UndecidedGate(index, gate.gate.clone()),
+        });
         gate.or(bound.map(|bound| Objection::Bound(index, bound.text.clone())))
     })
 }

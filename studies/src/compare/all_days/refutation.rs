@@ -14,6 +14,7 @@ use super::days::{self, Coverage};
 use super::recommendation::Recommendation;
 use super::waivers;
 use crate::bad_days::{BadDay, Duty, Severity};
+use crate::compare::decide::Gating;
 use crate::compare::judged::Judged;
 use crate::compare::{Gate, Plan, RunTable, ranges};
 use crate::harm::{Harm, Loss};
@@ -34,7 +35,7 @@ struct Screened {
     runs: RunTable,
     /// The same with all unknown numbers at their tight ends.
     tight: Option<RunTable>,
-    /// The labels of the candidates that fail a gate.
+    /// The labels of the candidates whose mean is beyond a gate.
     failing: Vec<String>,
 }
 
@@ -147,15 +148,13 @@ impl Screened {
         })
     }
 
-    /// Returns whether a comparison has a loss or a failed gate of which there was no hint.
+    /// Returns whether a comparison has a loss of which there was no hint.
     fn is_surprised_by(&self, judged: &Judged) -> bool {
         let is_new = |candidate| {
             let pair = [candidate, self.plan.baseline];
             self.hint(pair) == 0.0 && !items(std::slice::from_ref(judged), pair).is_empty()
         };
-        let mut failed = judged.found.passages.iter().filter(|gate| !gate.passes);
         (0..self.plan.candidates.len()).any(is_new)
-            || failed.any(|gate| !self.failing.contains(&gate.candidate))
     }
 }
 
@@ -173,8 +172,13 @@ impl Search<'_, '_> {
     fn screen(&mut self, day: BadDay, plan: Plan, seeds: Range<u64>) -> Result<Screened, ScenarioError> {
         let few = Plan { seeds, ..plan.clone() };
         let (found, runs) = few.run(self.campaign);
-        let results = found.gated(self.gates_on(&day), &runs).passages;
-        let failing = results.into_iter().filter(|gate| !gate.passes).map(|gate| gate.candidate).collect();
+        let is_beyond = |gate: &Gate| {
+            gate.judge(&found, &runs)
+                .into_iter()
+                .filter(move |result| gate.is_beyond(result))
+                .collect::<Vec<_>>()
+        };
+        let failing = self.gates_on(&day).iter().flat_map(is_beyond).map(|result| result.candidate).collect();
         let numbers = ranges::unknowns(&plan.candidates);
         let mut tight = None;
         if !numbers.is_empty() && day.duty != Duty::Always {
@@ -215,8 +219,8 @@ impl Search<'_, '_> {
     }
 
     fn judge(&mut self, day: &BadDay, plan: Plan) -> Result<Judged, ScenarioError> {
-        let (found, runs) = plan.run(self.campaign);
         let gates = self.gates_on(day).to_vec();
+        let (plan, found, runs) = plan.decide(Gating { gates: &gates, has_waivers: true }, self.campaign);
         let mut judged = Judged::plain(plan, found, runs).gated(&gates, self.campaign)?;
         judged.day = Some(day.clone());
         waivers::grant(&mut judged, &gates);
@@ -248,20 +252,7 @@ impl Search<'_, '_> {
             self.weigh(pair)?;
             self.find_reversal(pair)?;
             self.find_mildest(pair)?;
-            let passes = |days: &[Judged]| {
-                days.iter()
-                    .flat_map(|day| &day.found.passages)
-                    .all(|gate| gate.passes || gate.candidate != own.label)
-            };
-            while let Some(index) = self
-                .open
-                .iter()
-                .position(|day| day.failing.contains(&own.label))
-                .filter(|_| passes(self.days))
-            {
-                let screened = self.open.remove(index);
-                self.confirm(screened)?;
-            }
+            self.apply_gates(&own.label)?;
         }
         let recommendation = Recommendation::of(self.days);
         if let Some(&champion) = recommendation.chosen.first() {
@@ -271,6 +262,20 @@ impl Search<'_, '_> {
         }
         self.gate_reversals();
         Ok(())
+    }
+
+    /// Confirms the days that have gates, until the candidate fails one. Two seeds cannot pass a gate, so they only give the
+    /// order.
+    fn apply_gates(&mut self, label: &String) -> Result<(), ScenarioError> {
+        let has_failed = |days: &[Judged]| {
+            let mut results = days.iter().flat_map(|day| &day.found.passages);
+            results.any(|gate| gate.candidate == *label && !gate.passes())
+        };
+        let has_gates = !self.gates.is_empty();
+        self.confirm_best(self.open.len(), has_failed, |has_failed, screened| {
+            let is_due = has_gates && !has_failed && screened.day.duty == Duty::Gated;
+            is_due.then(|| f64::from(screened.failing.contains(label)))
+        })
     }
 
     /// Finds the largest loss of each side on a bad day.
@@ -316,7 +321,9 @@ impl Search<'_, '_> {
             let losers = balances.iter().filter(|own| own.reversals.iter().any(|item| item.day == index));
             let labels: Vec<&String> = losers.map(|own| &day.found.labels[own.candidate]).collect();
             if !labels.is_empty() && day.day.as_ref().is_some_and(|own| own.duty == Duty::Searched) {
-                let mut results = day.found.clone().gated(self.gates, &day.runs).passages;
+                let gating = Gating { gates: self.gates, has_waivers: false };
+                let (_, found, runs) = day.plan.decide_from(day.runs.clone(), gating, self.campaign);
+                let mut results = found.gated(self.gates, &runs).passages;
                 results.retain(|gate| labels.contains(&&gate.candidate));
                 day.set_gates(results);
             }

@@ -11,6 +11,7 @@ use sim_core::types::number::{number, percent_trimmed};
 use super::balance::weight;
 use super::days::Coverage;
 use super::recommendation::Recommendation;
+use crate::compare::gate_result::GateResult;
 use crate::compare::judged::{Judged, Regression};
 use crate::compare::reservations::Reservations;
 
@@ -123,12 +124,7 @@ impl Review {
             self.coverage.iter().flat_map(|own| &own.caveats).map(|caveat| format!("caveat: {caveat}")),
         );
         for day in &self.days[1..] {
-            let failed = day
-                .found
-                .passages
-                .iter()
-                .filter(|gate| !gate.passes)
-                .map(|gate| day.reservations.of_gate(gate, &day.found.labels));
+            let failed = day.found.passages.iter().filter(|gate| !gate.passes()).map(GateResult::summary);
             let idle = day
                 .caveats()
                 .of_faults()

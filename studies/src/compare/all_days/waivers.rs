@@ -1,4 +1,4 @@
-//! Lets a gate pass on a bad day if its failure shows no harm. Among many days, some mean is always beyond a tight bound.
+//! Lets a gate pass on a bad day if the reason against it is no harm to users.
 
 use checks::metric;
 
@@ -8,12 +8,13 @@ use crate::compare::Gate;
 use crate::compare::gate_result::GateResult;
 use crate::compare::judged::Judged;
 use crate::harm::Harm;
+use crate::looks::Decision;
 
 pub(super) fn grant(judged: &mut Judged, gates: &[Gate]) {
     let mut results = judged.found.passages.clone();
-    for result in results.iter_mut().filter(|result| !result.passes) {
+    for result in results.iter_mut().filter(|result| !result.passes()) {
         if let Some(reason) = reason(judged, result, gates) {
-            result.passes = true;
+            result.decision = Decision::Passes;
             judged
                 .waivers
                 .push(format!("gate {}: {} passes, because {reason}", result.gate, result.candidate));
@@ -28,6 +29,7 @@ fn reason(judged: &Judged, result: &GateResult, gates: &[Gate]) -> Option<&'stat
     let gate = gates.iter().find(|gate| gate.text == result.gate)?;
     let pair = [candidate, found.baseline];
     if found.few_seeds_note().is_some()
+        || result.doubt.is_some()
         || !judged.reservations.failing(result, &found.labels).is_empty()
         || judged.is_sound(found.baseline) && !judged.is_sound(candidate)
         || !items(std::slice::from_ref(judged), pair).is_empty()
@@ -35,10 +37,8 @@ fn reason(judged: &Judged, result: &GateResult, gates: &[Gate]) -> Option<&'stat
         return None;
     }
     if result.lacks > 0 {
-        return Some("the work that it leaves undone harms no more users than the baseline does");
-    }
-    if !result.is_sure {
-        return Some("chance can explain its mean beyond the bound");
+        let reason = "the work that it leaves undone harms no more users than the baseline does";
+        return (result.by_interval == Decision::Passes).then_some(reason);
     }
     let replaces_errors = metric::is_latency(&gate.metric)
         && judged.losses([found.baseline, candidate]).iter().any(|gain| gain.harm == Harm::Failures)

@@ -17,6 +17,7 @@ use crate::document::{SCHEMA, SeedSpan, SummaryEntry};
 use crate::findings::curves::CurveEntry;
 use crate::findings::failed_checks::FailedCheckEntry;
 use crate::findings::saved_run::SavedRunEntry;
+use crate::looks::Decision;
 use crate::options::metric::direction_name;
 
 #[derive(Clone, Debug, Serialize)]
@@ -116,7 +117,10 @@ pub struct BoundEntry {
 pub struct GateEntry {
     pub gate: String,
     pub candidate: String,
+    /// `pass`, `fail` or `unknown`.
+    pub verdict: &'static str,
     pub passes: bool,
+    /// Whether the gate is decided.
     pub sure: bool,
     pub difference: Option<f64>,
     pub relative: Option<f64>,
@@ -255,8 +259,9 @@ fn gate(result: &GateResult) -> GateEntry {
     GateEntry {
         gate: result.gate.clone(),
         candidate: result.candidate.clone(),
-        passes: result.passes,
-        sure: result.is_sure,
+        verdict: result.decision.name(),
+        passes: result.passes(),
+        sure: result.decision != Decision::Undecided,
         difference: mean,
         relative: mean.filter(|_| baseline != 0.0).map(|mean| mean / baseline),
         ci95: (difference.worlds > 1).then_some(difference.ci95),

@@ -5,7 +5,9 @@ use reports::data::curve::{Curves, Spacing};
 use scenarios::campaigns::RunTable;
 
 use super::importance;
+use crate::compare::all_days::recommendation::Objection;
 use crate::compare::all_days::review::Review;
+use crate::compare::gate_result::GateResult;
 use crate::compare::judged::Judged;
 use crate::findings::curves::Layout;
 use crate::findings::failed_checks::FailedChecks;
@@ -22,10 +24,12 @@ pub struct Findings {
     pub curves: Curves,
     pub checks: FailedChecks,
     pub saved_run: Option<SavedRun>,
+    /// Whether the candidates are one scenario before and after a change.
+    is_of_change: bool,
 }
 
 impl Findings {
-    pub(super) fn of(review: Review) -> Findings {
+    pub(super) fn of(review: Review, is_of_change: bool) -> Findings {
         let Judged { plan, found, runs, .. } = review.usual();
         let metrics: Vec<String> = if plan.metrics.is_empty() {
             importance::leading(plan, found, CURVES_MAX)
@@ -50,7 +54,7 @@ impl Findings {
         }
         let saved_run = if review.is_stopped() { None } else { SavedRun::of(&plan.candidates) };
         let checks = FailedChecks::of(found.labels.clone(), runs);
-        Findings { review, metrics, curves, checks, saved_run }
+        Findings { review, metrics, curves, checks, saved_run, is_of_change }
     }
 
     /// Returns the sentences on a saved run, if the scenario is one.
@@ -72,19 +76,36 @@ impl Findings {
         sentences
     }
 
-    /// Returns false if an error has ended a run, a candidate fails a gate on any day, or a day is skipped. Without gates,
-    /// returns false also if a result as written is unexpected or no candidate meets the bounds.
+    /// Returns whether the command exits with 0. Every gate must pass on every day, and some candidate must meet the
+    /// bounds. Without gates, no run as written may be unexpected. After a change, only the changed candidate counts.
     pub fn is_as_expected(&self) -> bool {
-        let Review { days, .. } = &self.review;
-        let found = &self.review.usual().found;
-        if days.iter().any(|day| has_error(&day.runs)) {
-            false
-        } else if found.passages.is_empty() {
-            found.is_as_expected() && !found.breaks_bounds()
+        let review = &self.review;
+        let Judged { found, runs, .. } = review.usual();
+        let judged = || (0..found.labels.len()).filter(|own| !self.is_of_change || *own != found.baseline);
+        let meets_bounds = |own: usize| {
+            found.meets_bounds(own)
+                && !matches!(review.recommendation().objections[own], Some(Objection::Bound(..)))
+        };
+        let is_cured =
+            |own| self.saved_run.as_ref().is_none_or(|run| run.is_cured(found.baseline, own, runs));
+        let is_sound = |own: usize| match self.is_of_change {
+            // A cure is no surprise, even if the scenario expects the failure.
+            true => {
+                !runs.iter().any(|(key, run, _)| key.candidate == own && run.has_failed() && !run.as_expected)
+            }
+            false => found.unexpected[own] == 0,
+        };
+        let passes = if found.passages.is_empty() {
+            judged().all(is_sound)
         } else {
-            self.review.skipped().is_empty()
-                && days.iter().flat_map(|day| &day.found.passages).all(|gate| gate.passes)
-        }
+            review.skipped().is_empty()
+                && review.days.iter().flat_map(|day| &day.found.passages).all(GateResult::passes)
+        };
+        passes
+            && !review.is_stopped()
+            && !review.days.iter().any(|day| has_error(&day.runs))
+            && (found.bounds.is_empty() || judged().any(meets_bounds))
+            && (!self.is_of_change || judged().all(is_cured))
     }
 }
 

@@ -15,6 +15,7 @@ use scenarios::format::error::ScenarioError;
 use super::all_days::days::Coverage;
 use super::all_days::refutation::refute;
 use super::all_days::review::Review;
+use super::decide::Gating;
 use super::judged::{Judged, has_unknowns};
 use super::{Comparison, Gate, Plan, Vary};
 use crate::options::goal::Requirement;
@@ -44,7 +45,8 @@ pub struct Request {
     pub seeds: Option<Range<u64>>,
     pub precision: Option<f64>,
     pub margin: Option<f64>,
-    pub seeds_max: u64,
+    /// The most seeds for the precision, the gates and the bounds.
+    pub seeds_max: Option<u64>,
     pub bad_days: bool,
     /// Whether the findings must stand alone, as in a pull request. They then have the causes of regressions, and their
     /// command has the gates.
@@ -93,8 +95,9 @@ impl Study {
     /// # Errors
     /// Fails if a value in a range or a bad day makes a scenario invalid.
     pub fn run(&self, campaign: &mut Campaign<'_>) -> Result<Findings, ScenarioError> {
-        let (found, runs) = self.plan.run(campaign);
-        let mut usual = self.as_written(found, runs);
+        let (plan, found, runs) =
+            self.plan.decide(Gating { gates: &self.gates, has_waivers: false }, campaign);
+        let mut usual = self.as_written(plan, found, runs);
         if has_unknowns(&self.plan) {
             usual = usual.gated(&self.gates, campaign)?;
         } else {
@@ -114,19 +117,21 @@ impl Study {
         if review.has_bad_days() || self.is_for_review {
             review.explain(campaign)?;
         }
-        Ok(Findings::of(review))
+        Ok(Findings::of(review, !self.change.is_empty()))
     }
 
     /// Returns the findings in the runs of all shards.
     #[must_use]
     pub fn judge(&self, runs: RunTable) -> Findings {
-        let usual = self.as_written(self.plan.judge(&runs), runs);
-        Findings::of(Review::new(vec![usual], None))
+        let (plan, _) = self.plan.scheduled(&runs, false);
+        let found = plan.judge(&runs);
+        let usual = self.as_written(plan, found, runs);
+        Findings::of(Review::new(vec![usual], None), false)
     }
 
-    fn as_written(&self, found: Comparison, runs: RunTable) -> Judged {
+    fn as_written(&self, plan: Plan, found: Comparison, runs: RunTable) -> Judged {
         let found =
             Comparison { title: reproduction::title(self), command: reproduction::command(self), ..found };
-        Judged::plain(self.plan.clone(), found, runs)
+        Judged::plain(plan, found, runs)
     }
 }

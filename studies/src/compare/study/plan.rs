@@ -9,13 +9,18 @@ use super::Request;
 use crate::compare::dominance::MARGIN;
 use crate::compare::file::sources;
 use crate::compare::judged::{has_unknowns, main_metrics};
-use crate::compare::{Plan, Source, candidates, reject_duplicates};
+use crate::compare::{Gate, Plan, Source, candidates, reject_duplicates};
 use crate::findings::saved_run::AFTER;
+use crate::looks::{BOUND_SEEDS_MIN, GATE_SEEDS_MIN, Looks};
+use crate::options::goal::Requirement;
 use crate::options::metric::Metric;
 use crate::options::metric_names::{self, Completion};
+use crate::options::vacuous;
 use crate::refuse;
 
 pub(super) const DEFAULT_SEEDS: u64 = 100;
+/// With a precision, the most seeds by default.
+const PRECISION_SEEDS_MAX: u64 = 100_000;
 /// With a precision, the minimum number of seeds to run before deciding how many more are needed.
 const FIRST_STAGE_MIN: u64 = 40;
 
@@ -76,6 +81,7 @@ pub(super) fn plan(request: &Request, on_completion: &dyn Fn(Completion<'_>)) ->
     }
     let precision = request.precision.or(settings.precision).filter(|share| *share > 0.0);
     check_precision(request, precision, &metrics, seeds.end - seeds.start)?;
+    check_bounds(request, &bounds, precision.is_some(), seeds.end - seeds.start)?;
     let plan = Plan {
         baseline: baseline(&candidates, request.baseline.as_deref().or(settings.baseline.as_deref()))?,
         candidates,
@@ -83,7 +89,8 @@ pub(super) fn plan(request: &Request, on_completion: &dyn Fn(Completion<'_>)) ->
         bounds,
         seeds,
         precision,
-        seeds_max: request.seeds_max,
+        seeds_max: request.seeds_max.unwrap_or(PRECISION_SEEDS_MAX),
+        looks: request.seeds_max.map_or_else(Looks::default, Looks::up_to),
         part: request.shard.unwrap_or(SeedShard::WHOLE),
         margin: request.margin.or(settings.margin).unwrap_or(MARGIN),
     };
@@ -175,8 +182,37 @@ fn check_precision(
             "--precision requires --seeds {FIRST_STAGE_MIN} or more; with fewer, the interval may cover less than 95%"
         ));
     }
-    if precision.is_some() && request.seeds_max < seeds {
-        return refuse(format!("--seeds-max {} is below the number of --seeds; raise it", request.seeds_max));
+    if precision.is_some() && request.seeds_max.is_none() && seeds > PRECISION_SEEDS_MAX {
+        return refuse(format!("--precision adds no seeds beyond {PRECISION_SEEDS_MAX}; raise --seeds-max"));
     }
     Ok(())
+}
+
+/// Checks that the gates and the bounds can pass and can fail, within `--seeds-max`.
+fn check_bounds(
+    request: &Request,
+    bounds: &[Requirement],
+    has_precision: bool,
+    seeds: u64,
+) -> Result<(), ScenarioError> {
+    vacuous::check(bounds)?;
+    if let Some(reason) = request.gates.iter().find_map(Gate::vacuity) {
+        return refuse(reason);
+    }
+    let Some(seeds_max) = request.seeds_max else { return Ok(()) };
+    if seeds_max < seeds {
+        refuse(format!("--seeds-max {seeds_max} is below the number of --seeds; raise it"))
+    } else if !request.gates.is_empty() && seeds_max < GATE_SEEDS_MIN {
+        refuse(format!(
+            "a gate needs {GATE_SEEDS_MIN} seeds to pass; use --seeds-max {GATE_SEEDS_MIN} or more"
+        ))
+    } else if !bounds.is_empty() && seeds_max < BOUND_SEEDS_MIN {
+        refuse(format!(
+            "a bound needs {BOUND_SEEDS_MIN} seeds to hold; use --seeds-max {BOUND_SEEDS_MIN} or more"
+        ))
+    } else if request.gates.is_empty() && bounds.is_empty() && !has_precision {
+        refuse("--seeds-max requires --gate, --require or --precision; to set the seeds, use --seeds")
+    } else {
+        Ok(())
+    }
 }

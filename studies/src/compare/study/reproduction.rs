@@ -8,6 +8,7 @@ use super::plan::DEFAULT_SEEDS;
 use crate::compare::Metric;
 use crate::compare::dominance::MARGIN;
 use crate::compare::file::sources;
+use crate::looks::SEEDS_MAX;
 use crate::options::goal::Requirement;
 
 /// Returns the name that the user gave, if there is only one, or else the names of the compared scenarios.
@@ -54,6 +55,10 @@ pub(super) fn command(study: &Study) -> String {
     }
     if plan.seeds != (1..defaults.seeds.unwrap_or(DEFAULT_SEEDS).saturating_add(1)) {
         option("--seeds", &format!("{}..{}", plan.seeds.start, plan.seeds.end));
+    }
+    let is_limited = !study.gates.is_empty() && study.is_for_review || !plan.bounds.is_empty();
+    if is_limited && plan.looks.seeds_max != SEEDS_MAX {
+        option("--seeds-max", &plan.looks.seeds_max.to_string());
     }
     for line in &study.change {
         option("--change", line);

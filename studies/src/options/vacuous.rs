@@ -1,0 +1,95 @@
+//! Refuses the bounds that no run can fail or none can meet. A metric's declared unit gives its range.
+
+use checks::metric::{self, declaration::Unit};
+use scenarios::format::error::ScenarioError;
+use scenarios::format::escape::quoted;
+
+use super::goal::Requirement;
+use crate::refuse;
+
+/// Returns the greatest value of a metric whose least is 0. Returns `None` for one without a declared unit.
+pub(crate) fn greatest(metric: &str) -> Option<f64> {
+    metric::unit(metric).map(|unit| if unit == Unit::Share { 1.0 } else { f64::INFINITY })
+}
+
+/// Suggests the percent sign for a bound or a gate whose number would then fit a share.
+pub(crate) fn in_percent(text: &str, number: f64) -> Option<String> {
+    let fits = (1.0..=100.0).contains(&number.abs()) && text.ends_with(|last: char| last.is_ascii_digit());
+    fits.then(|| format!("did you mean {}?", quoted(&format!("{text}%"))))
+}
+
+/// Checks the bounds of one study. Their metrics must have their full names.
+pub(crate) fn check(bounds: &[Requirement]) -> Result<(), ScenarioError> {
+    for bound in bounds {
+        let excludes = |other: &&Requirement| {
+            other.metric == bound.metric
+                && bound.below
+                && !other.below
+                && other.bound >= bound.bound
+                && !(other.holds(bound.bound) && bound.holds(bound.bound))
+        };
+        if let Some(reason) = reason(bound) {
+            return refuse(reason);
+        }
+        if let Some(other) = bounds.iter().find(excludes) {
+            return refuse(format!("no run can meet both {} and {}; change one", bound.text, other.text));
+        }
+    }
+    Ok(())
+}
+
+fn reason(bound: &Requirement) -> Option<String> {
+    let Requirement { metric, text, .. } = bound;
+    let greatest = greatest(metric)?;
+    let is_share = greatest == 1.0;
+    let hint = in_percent(text, bound.bound).filter(|_| is_share);
+    let problem = match [0.0, greatest].map(|end| bound.holds(end)) {
+        [true, true] => format!("no run can fail {text}"),
+        [false, false] => format!("no run can meet {text}"),
+        [true, false] if hint.is_some() => format!("only a share of 100% fails {text}"),
+        _ => return None,
+    };
+    let range = if is_share { "is a share from 0 to 1" } else { "is never negative" };
+    let hint = hint.unwrap_or_else(|| match (is_share, bound.below) {
+        (true, true) => format!("write a bound such as {}", quoted(&format!("{metric}<=1%"))),
+        (true, false) => format!("write a bound such as {}", quoted(&format!("{metric}>=99%"))),
+        (false, _) => "write a bound above 0".into(),
+    });
+    Some(format!("{problem}, because {metric} {range}; {hint}"))
+}
+
+#[cfg(test)]
+mod tests {
+    fn check(texts: &str) -> String {
+        let bounds = Vec::from_iter(texts.split(' ').map(|text| text.parse().expect(text)));
+        super::check(&bounds).err().map(|error| error.to_string()).unwrap_or_default()
+    }
+
+    #[test]
+    fn a_bound_must_divide_the_range_of_its_metric() {
+        for (texts, says) in [
+            ("error_rate<5", "no run can fail error_rate<5, because error_rate is a share from 0 to 1"),
+            ("error_rate<1", "did you mean 'error_rate<1%'?"),
+            ("availability>=99", "did you mean 'availability>=99%'?"),
+            ("availability>100%", "no run can meet"),
+            ("availability_of_web/buy>=0", "no run can fail"),
+            ("check_failure_rate<=100%", "no run can fail"),
+            ("latency_ms_p99>=0", "no run can fail"),
+            ("latency_ms_p99<0", "no run can meet"),
+            ("throughput_per_s>-5", "no run can fail"),
+            ("latency_ms_p99<5 latency_ms_p99>=5", "no run can meet both"),
+        ] {
+            assert!(check(texts).contains(says), "{texts}: {}", check(texts));
+        }
+        for texts in [
+            "availability>=1",
+            "availability>0",
+            "error_rate<100%",
+            "stale_share<=0",
+            "my_balance>=0",
+            "messages<=5 messages>=5",
+        ] {
+            assert_eq!(check(texts), "");
+        }
+    }
+}
