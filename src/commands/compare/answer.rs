@@ -35,7 +35,7 @@ pub(super) fn answer(findings: &Findings) -> Vec<String> {
         sentences.extend(findings.review.usual().hidden_losses());
     }
     sentences.extend(findings.review.as_written(&findings.checks.sentences("candidates")));
-    sentences
+    findings.review.unknown().into_iter().chain(sentences).collect()
 }
 
 /// Returns the sentences of the page, the answer first.

@@ -79,7 +79,10 @@ fn verdict(review: &Review) -> String {
     } else if let Some(bound) =
         found.bounds.iter().find(|bound| others().any(|c| bound.kept[c] != Some(true)))
     {
-        format!("Fails: not every candidate certainly meets {}", bound.text)
+        let verdict = if others().any(|c| bound.kept[c] == Some(false)) { "Fails" } else { "Undecided" };
+        format!("{verdict}: not every candidate certainly meets {}", bound.text)
+    } else if let Some(doubt) = &review.doubt {
+        format!("Undecided: {doubt}")
     } else if let Some(note) = review.days.iter().find_map(|day| day.found.few_seeds_note()) {
         format!("Undecided: {note}")
     } else if review.usual().shown().next().is_none() {
@@ -102,7 +105,7 @@ pub(super) fn page(findings: &Findings, change: &[String]) -> String {
     let review = &findings.review;
     let usual = review.usual();
     let mut text = format!("## {}\n\n{}\n\n", escaped(&verdict(review)), escaped(&usual.found.title));
-    for sentence in review.answer().into_iter().chain(review.trades()) {
+    for sentence in review.unknown().into_iter().chain(review.answer()).chain(review.trades()) {
         let _ = writeln!(text, "{}.\n", escaped(&sentence));
     }
     if !change.is_empty() {

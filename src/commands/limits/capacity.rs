@@ -41,7 +41,7 @@ pub struct CapacityArgs {
     pub json: bool,
 }
 
-/// Runs `squall capacity`. Exits with 1 if no load meets the objective, even without a failure.
+/// Runs `squall capacity`. Exits with 1 if no load meets the objective without a failure, or that capacity is unknown.
 pub fn capacity(args: &CapacityArgs) -> Result<ExitCode, CliError> {
     let study = Study::new(args.options.request(args.scenario.scenario.clone(), args.scenario.set.clone()))?;
     let folder = folder::open(args.out.as_deref(), Contents::Study("capacity.json"))?;

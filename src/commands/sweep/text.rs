@@ -16,7 +16,7 @@ const POINTS_SHOWN: usize = 20;
 
 pub(super) fn screen(findings: &Findings, has_files: bool, all: bool) -> Screen {
     let mut screen =
-        Screen { answer: findings.conclusions(), caveats: findings.caveats.sentences(), ..Screen::default() };
+        Screen { answer: findings.conclusions(), caveats: findings.other_caveats(), ..Screen::default() };
     if findings.result.stopped {
         screen.answer.insert(0, "stopped early: too few runs for a conclusion".into());
     }

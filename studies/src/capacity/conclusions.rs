@@ -34,7 +34,7 @@ pub fn conclusions(found: &Capacity) -> Vec<String> {
         }
         None if healthy.high.is_none() => {
             let hint = if healthy.by_hand.is_none() {
-                ". No work took time, as with the default `cluster.processor`, or with only cache hits"
+                ". No work took time, so the capacity is unknown; set `cluster.processor`, or let some lookups miss the cache"
             } else {
                 ""
             };

@@ -101,7 +101,7 @@ pub fn doubts(found: &Capacity) -> impl Iterator<Item = String> {
         }),
         found.few_operations.map(|count| {
             format!(
-                "A trial has only {count:.0} operations, so the capacity may be lower, or none; raise \
+                "A trial has only {count:.0} operations, so the capacity is unknown; raise \
                  run.duration"
             )
         }),

@@ -137,10 +137,15 @@ impl Capacity {
         }
     }
 
-    /// Returns whether the study ran to its end, and some load meets the objective without a failure.
+    /// Returns whether the study ran to its end, and knows the highest load that meets the objective without a failure.
     #[must_use]
     pub fn is_as_expected(&self) -> bool {
-        !self.stopped && self.days.first().is_some_and(|healthy| healthy.capacity.is_some())
+        let is_known = |healthy: &DayCapacity| {
+            // If work takes time, the highest load that is tried is a sound lower bound.
+            let is_tested = healthy.high.is_some() || healthy.limit.is_none() && healthy.by_hand.is_some();
+            healthy.capacity.is_some() && healthy.doubt().is_none() && is_tested
+        };
+        !self.stopped && self.few_operations.is_none() && self.days.first().is_some_and(is_known)
     }
 }
 

@@ -5,6 +5,7 @@ use scenarios::campaigns::seeds::Seeds;
 
 use super::gate_result::GateResult;
 use super::{Comparison, Gate, Plan, RunTable, analyze, variants};
+use crate::findings::has_error;
 use crate::looks::{BOUND_SEEDS_MIN, Decision, GATE_SEEDS_MIN};
 
 /// The gates of a comparison on one day.
@@ -40,7 +41,8 @@ impl Plan {
         let (mut plan, later) = self.scheduled(&runs, !gating.gates.is_empty());
         let mut found = plan.judge(&runs);
         for seeds in later {
-            let is_incomplete = runs.panics().chain(runs.limited()).next().is_some();
+            let is_incomplete =
+                has_error(&runs) || runs.limited().any(|(key, _)| key.candidate != plan.baseline);
             if found.stopped || is_incomplete || !gating.is_open(&found, &runs) {
                 break;
             }

@@ -18,6 +18,7 @@ use super::comparison::Comparison;
 pub use super::gate_result::GateResult;
 use super::undone::Undone;
 use super::{RunKey, RunTable, safety_gate, service_gate};
+use crate::findings::doubts::Doubt;
 use crate::looks::{Decision, GATE_SEEDS_MIN, Sample};
 use crate::options::goal::Requirement;
 use crate::options::vacuous;
@@ -234,8 +235,11 @@ impl Gate {
             difference: Difference { ci95, ..Difference::of(&values, &base) },
             baseline,
         };
-        if found.stopped {
-            result.cast_doubt("the comparison was stopped; run the command again");
+        let is_cut = runs.limited().any(|(key, _)| key.candidate == candidate);
+        if decision != Decision::Fails && (found.stopped || is_cut) {
+            let stopped = "the comparison was stopped; run the command again";
+            result.decision = Decision::Undecided;
+            result.doubt = Some(if is_cut { Doubt::CutShort.to_string() } else { stopped.into() });
         }
         result
     }

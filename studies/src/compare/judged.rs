@@ -5,6 +5,7 @@ use checks::stats::paired::Difference;
 use scenarios::campaigns::Campaign;
 use scenarios::campaigns::caveat_tally::CaveatTally;
 use scenarios::format::error::ScenarioError;
+use scenarios::runner::caveats::Caveat;
 
 use super::answers::Answers;
 use super::gate_result::GateResult;
@@ -134,6 +135,18 @@ impl Judged {
     pub fn caveats(&self) -> CaveatTally {
         let metrics: Vec<String> = self.found.metrics.keys().cloned().collect();
         self.reservations.qualify(caveats::of_study(&self.plan.candidates, &metrics, &self.runs))
+    }
+
+    /// Returns the caveats about the faults that this day adds to those of the `usual` one.
+    pub(super) fn added_faults(&self, usual: &Judged) -> CaveatTally {
+        let written = |candidate: usize| usual.plan.candidates[candidate].loaded.scenario.faults.len();
+        let of_written = self.runs.iter().flat_map(|(key, run, _)| {
+            run.caveats
+                .iter()
+                .flat_map(Caveat::split)
+                .filter_map(move |own| own.of_first_faults(written(key.candidate)))
+        });
+        of_written.fold(self.caveats().of_faults(), |caveats, caveat| caveats.without(&caveat))
     }
 
     /// Returns the mean share of a candidate's operations that did not succeed.

@@ -123,6 +123,18 @@ impl Reservations {
         if self.are_tried() { caveats.without_assumptions() } else { caveats }
     }
 
+    /// Returns whether a run within the ranges has ended early.
+    pub(super) fn are_incomplete(&self) -> bool {
+        self.samples.iter().any(|sample| sample.runs.panics().chain(sample.runs.limited()).next().is_some())
+    }
+
+    /// Returns the numbers for whose sake a question of the user has no recommendation.
+    pub(super) fn withholding(&self) -> Vec<String> {
+        let is_open =
+            |own: &&Reservation| own.is_main && own.choice().is_some_and(|choice| choice.is_empty());
+        self.numbers_of(self.questions.values().filter(is_open).flat_map(Reservation::flips_of_named))
+    }
+
     fn main_flips(&self) -> impl Iterator<Item = (&Question, &Flip)> {
         let main = self.questions.iter().filter(|(_, reservation)| reservation.is_main);
         main.flat_map(|(question, reservation)| reservation.flips.iter().map(move |flip| (question, flip)))

@@ -1,6 +1,7 @@
-//! The findings that several studies share: curves, failed checks, and the result of a saved run.
+//! The findings that several studies share: curves, doubts, failed checks, and the result of a saved run.
 
 pub mod curves;
+pub mod doubts;
 pub mod failed_checks;
 pub mod saved_run;
 pub mod trend;

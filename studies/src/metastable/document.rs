@@ -61,7 +61,7 @@ pub struct ThresholdEntry {
 impl Findings {
     #[must_use]
     pub fn document(&self) -> Document {
-        let Findings { setup, map, caveats, checks } = self;
+        let Findings { setup, map, caveats, checks, .. } = self;
         let text = |value: &Option<Value>| value.as_ref().map(|(_, text)| text.clone());
         let path = |varied: &Option<(String, Vec<Value>)>| varied.as_ref().map(|(path, _)| path.clone());
         let threshold = |column: &Column| ThresholdEntry {

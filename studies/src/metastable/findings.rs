@@ -8,12 +8,15 @@ use scenarios::runner::caveats::Caveat;
 
 use super::setup::Setup;
 use super::{Probe, Region, Search, StabilityMap};
+use crate::findings::doubts::Doubt;
 use crate::findings::failed_checks::FailedChecks;
 
 pub struct Findings {
     pub setup: Setup,
     pub map: StabilityMap,
     pub caveats: CaveatTally,
+    /// The reason why a load may be less stable than it seems.
+    pub doubt: Option<Doubt>,
     pub(super) checks: FailedChecks,
 }
 
@@ -41,7 +44,9 @@ impl Findings {
     /// Returns whether the search ran to its end, and found the region of every load.
     #[must_use]
     pub fn is_as_expected(&self) -> bool {
-        !self.map.stopped && self.map.regions.iter().all(|(_, region)| *region != Region::Unknown)
+        !self.map.stopped
+            && self.doubt.is_none()
+            && self.map.regions.iter().all(|(_, region)| *region != Region::Unknown)
     }
 
     fn new(setup: Setup, mut map: StabilityMap, trials: &Trials) -> Findings {
@@ -49,6 +54,8 @@ impl Findings {
         let caveats = trials.runs.caveats(|probe| Some(labels.get(probe)?)).without(&Caveat::NoCheck);
         let checks = FailedChecks::of(labels, &trials.runs);
         map.conclusions.extend(checks.sentences("trials"));
-        Findings { setup, map, caveats, checks }
+        let doubt = Doubt::of_assumptions(&trials.runs);
+        map.conclusions.splice(..0, doubt.as_ref().map(Doubt::sentence));
+        Findings { setup, map, caveats, doubt, checks }
     }
 }

@@ -32,6 +32,9 @@ pub struct Document {
     pub thresholds: Option<Vec<OnsetEntry>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub saved_run: Option<SavedRunEntry>,
+    /// The reason why the answer is unknown.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub doubt: Option<String>,
     pub conclusions: Vec<String>,
     #[serde(serialize_with = "crate::document::caveats")]
     pub caveats: CaveatTally,
@@ -88,6 +91,7 @@ impl Findings {
             failed_checks: self.checks.entries(),
             thresholds: self.thresholds.as_ref().map(|found| found.entries(plan)),
             saved_run: self.saved_run.as_ref().map(|run| run.entry(None)),
+            doubt: self.doubt.as_ref().map(ToString::to_string),
             conclusions: self.conclusions(),
             caveats: self.caveats.clone(),
             stopped: result.stopped,

@@ -7,6 +7,7 @@ use scenarios::campaigns::caveat_tally::CaveatTally;
 use super::onsets::Thresholds;
 use super::{Plan, Sweep};
 use crate::findings::curves::Layout;
+use crate::findings::doubts::{Doubt, Evidence};
 use crate::findings::failed_checks::FailedChecks;
 use crate::findings::has_error;
 use crate::findings::saved_run::SavedRun;
@@ -23,6 +24,8 @@ pub struct Findings {
     pub caveats: CaveatTally,
     pub checks: FailedChecks,
     pub thresholds: Option<Thresholds>,
+    /// The reason why the answer is unknown.
+    pub doubt: Option<Doubt>,
     pub(super) saved_run: Option<SavedRun>,
 }
 
@@ -59,13 +62,19 @@ impl Findings {
         }
         let checks = FailedChecks::of(plan.candidates.iter().map(|own| own.label.clone()).collect(), &runs);
         let saved_run = if result.stopped { None } else { SavedRun::of(&plan.candidates) };
-        Findings { plan, result, runs, metrics, curves, caveats, checks, thresholds, saved_run }
+        let doubt = doubt(&plan, &runs, thresholds.as_ref()).filter(|_| !result.stopped);
+        Findings { plan, result, runs, metrics, curves, caveats, checks, thresholds, doubt, saved_run }
+    }
+
+    /// Returns the caveats that the answer does not state.
+    pub fn other_caveats(&self) -> Vec<String> {
+        self.doubt.iter().fold(self.caveats.clone(), |caveats, doubt| doubt.beside(caveats)).sentences()
     }
 
     /// Returns the conclusions, the answer first.
     pub fn conclusions(&self) -> Vec<String> {
-        let mut sentences: Vec<String> =
-            self.thresholds.iter().flat_map(|found| found.sentences(&self.plan)).collect();
+        let mut sentences = Vec::from_iter(self.doubt.as_ref().map(Doubt::sentence));
+        sentences.extend(self.thresholds.iter().flat_map(|found| found.sentences(&self.plan)));
         if self.result.stopped {
             return sentences;
         }
@@ -81,11 +90,25 @@ impl Findings {
         sentences
     }
 
-    /// Returns false if an error has ended a run, no point meets the bounds, or the best point has unexpected results.
+    /// Returns false if the answer is unknown, an error has ended a run, no point meets the bounds, or the best point has
+    /// unexpected results.
     pub fn is_as_expected(&self) -> bool {
         let Findings { plan, result, runs, .. } = self;
-        !has_error(runs)
+        self.doubt.is_none()
+            && !has_error(runs)
             && !result.is_infeasible(plan)
             && result.best.is_none_or(|best| result.points[best].unexpected == 0)
     }
+}
+
+/// A plain curve shows what the scenario's values give, so only a choice or a threshold needs an effect and known numbers.
+fn doubt(plan: &Plan, runs: &RunTable, thresholds: Option<&Thresholds>) -> Option<Doubt> {
+    let evidence = Evidence { candidates: &plan.candidates, runs };
+    let chooses = thresholds.is_some() || plan.spec.objective.is_some() || plan.pareto.is_some();
+    let decides = chooses || !plan.requirements.is_empty();
+    evidence
+        .doubt(&plan.all_indexes(), &|_| decides)
+        .or_else(|| thresholds.is_some_and(Thresholds::is_unknown).then_some(Doubt::NoVerdict))
+        .or_else(|| (chooses && evidence.are_identical()).then_some(Doubt::NoEffect))
+        .or_else(|| Doubt::of_assumptions(runs).filter(|_| decides))
 }

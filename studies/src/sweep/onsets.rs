@@ -47,6 +47,13 @@ impl Thresholds {
         Thresholds { metric: checks.metric(), subject: checks.subject(), onsets, failures }
     }
 
+    /// Returns whether values without a verdict leave a threshold open.
+    pub(super) fn is_unknown(&self) -> bool {
+        let is_open = |onset: &Onset| onset.passes.is_none() || onset.fails.is_none();
+        self.onsets.is_empty()
+            || self.onsets.iter().any(is_open) && self.failures.iter().any(|own| own.rate.runs == 0)
+    }
+
     pub fn sentences(&self, plan: &Plan) -> Vec<String> {
         let check = &self.subject;
         if self.onsets.is_empty() {

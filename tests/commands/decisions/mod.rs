@@ -4,6 +4,7 @@ mod bad_days;
 mod gates;
 mod long_runs;
 mod service;
+mod unknown;
 
 use serde_json::Value;
 

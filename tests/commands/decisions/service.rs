@@ -29,7 +29,6 @@ fn a_broken_entry_point_outweighs_a_better_total() {
     assert_says(&found, "after lowers availability_of_web/buy from 100% to 0%");
     assert_heading(&bench, "Regression: after is worse in availability_of_web/buy");
     assert_says(&ask(&["--require=availability>=97%"]).1, "no recommendation within the bounds");
-    assert_says(&ask(&["--require=availability_of_web/buy>=0"]).1, "Overall: choose after");
     for gate in ["availability>=-1%", "error_rate<=+0.01", "throughput_per_s>=-1%", "latency_ms_p99<=+9%"] {
         let (code, found) = ask(&[&format!("--gate={gate}"), "--gate=availability_of_web/browse>=-1%"]);
         assert!(code == 1 && found["gates"][0]["passes"] == true, "{gate}: {found}");

@@ -8,6 +8,7 @@ use super::days::Coverage;
 use super::recommendation::Objection;
 use super::review::Review;
 use crate::bad_days::Severity;
+use crate::findings::doubts::Doubt;
 
 /// Most candidates whose trade gets sentences of its own.
 const TRADES_MAX: usize = 5;
@@ -63,7 +64,7 @@ impl Review {
         let all = self.recommendation();
         let baseline = self.usual().found.baseline;
         let allowed = || all.balances.iter().filter(|own| all.objections[own.candidate].is_none());
-        let doubted = all.balances.iter().find(|own| !own.unknowns.is_empty() && own.reversals.is_empty());
+        let unknowns = self.deciding_unknowns();
         let is_undecided = |own: &Balance| {
             matches!(all.objections[own.candidate], Some(Objection::UndecidedGate(..)))
                 && own.reversals.is_empty()
@@ -76,10 +77,12 @@ impl Review {
             Advice::Open(note)
         } else if all.objections.iter().all(|own| *own == Some(Objection::Unsound)) {
             Advice::Open("no candidate copes even without a failure".into())
+        } else if let Some(doubt) = self.doubt.as_ref().filter(|own| !matches!(own, Doubt::Unknowns(_))) {
+            Advice::Open(doubt.to_string())
         } else if !all.chosen.is_empty() {
             Advice::Choose
-        } else if let Some(balance) = doubted {
-            Advice::Open(format!("the answer depends on the unknown {}", balance.unknowns.join(", ")))
+        } else if !unknowns.is_empty() {
+            Advice::Open(format!("the answer depends on the unknown {}", unknowns.join(", ")))
         } else if all.balances.iter().any(is_undecided) {
             Advice::Open("a gate is undecided".into())
         } else if let Some(objection) = &all.objections[baseline] {

@@ -14,18 +14,21 @@ use super::recommendation::Recommendation;
 use crate::compare::gate_result::GateResult;
 use crate::compare::judged::{Judged, Regression};
 use crate::compare::reservations::Reservations;
+use crate::findings::doubts::Doubt;
 
 pub struct Review {
     /// The comparison as written, and then on each bad day that ran with all seeds.
     pub days: Vec<Judged>,
     /// `None` without `--bad-days`.
     pub coverage: Option<Coverage>,
+    /// The reason why the answer is unknown.
+    pub doubt: Option<Doubt>,
     recommendation: OnceLock<Recommendation>,
 }
 
 impl Review {
     pub(crate) fn new(days: Vec<Judged>, coverage: Option<Coverage>) -> Review {
-        Review { days, coverage, recommendation: OnceLock::new() }
+        Review { days, coverage, doubt: None, recommendation: OnceLock::new() }
     }
 
     pub fn recommendation(&self) -> &Recommendation {
@@ -59,9 +62,25 @@ impl Review {
         self.days.iter().any(|day| day.found.stopped)
     }
 
-    /// Counts the caveats of the runs as written.
+    /// Counts the caveats of the runs as written, except those that the answer states.
     pub fn caveats(&self) -> CaveatTally {
-        self.usual().caveats()
+        self.doubt.iter().fold(self.usual().caveats(), |caveats, doubt| doubt.beside(caveats))
+    }
+
+    /// Returns the sentence about the doubt, unless a gate or the answer for all days states it.
+    pub fn unknown(&self) -> Option<String> {
+        let is_stated = self.has_bad_days() || !self.usual().found.passages.is_empty();
+        self.doubt.as_ref().filter(|_| !is_stated).map(Doubt::sentence)
+    }
+
+    /// Returns the unknown numbers for whose sake there is no recommendation.
+    pub(crate) fn deciding_unknowns(&self) -> Vec<String> {
+        if !self.has_bad_days() {
+            return self.usual().reservations.withholding();
+        }
+        let Recommendation { balances, chosen, .. } = self.recommendation();
+        let doubted = balances.iter().find(|own| !own.unknowns.is_empty() && own.reversals.is_empty());
+        doubted.filter(|_| chosen.is_empty()).map_or_else(Vec::new, |own| own.unknowns.clone())
     }
 
     /// Returns the regressions of all days, the weightiest first.
@@ -92,7 +111,10 @@ impl Review {
 
     /// Returns the conclusions as written, and then those of the bad days. The last one is the answer.
     pub fn conclusions(&self) -> Vec<String> {
-        self.as_written(&self.usual().found.conclusions).chain(self.of_bad_days()).collect()
+        self.as_written(&self.usual().found.conclusions)
+            .chain(self.unknown())
+            .chain(self.of_bad_days())
+            .collect()
     }
 
     /// Marks sentences about the usual day, if there are others.
@@ -126,8 +148,7 @@ impl Review {
         for day in &self.days[1..] {
             let failed = day.found.passages.iter().filter(|gate| !gate.passes()).map(GateResult::summary);
             let idle = day
-                .caveats()
-                .of_faults()
+                .added_faults(self.usual())
                 .sentences()
                 .into_iter()
                 .map(|sentence| format!("caveat: {sentence}"));

@@ -25,6 +25,9 @@ pub struct Document {
     /// The comparison as written. Its conclusions cover all days.
     #[serde(flatten)]
     pub usual: DayEntry,
+    /// The reason why the answer is unknown.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub doubt: Option<String>,
     pub curves: Vec<CurveEntry>,
     pub failed_checks: Vec<FailedCheckEntry>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -163,6 +166,7 @@ impl Findings {
         });
         Document {
             usual: DayEntry { conclusions: review.conclusions(), ..day(review.usual()) },
+            doubt: review.doubt.as_ref().map(ToString::to_string),
             curves: self.curves.all.iter().map(CurveEntry::of).collect(),
             failed_checks: self.checks.entries(),
             saved_run,

@@ -4,7 +4,7 @@ use checks::stats::summary::Summary;
 use reports::data::curve::{Curves, Spacing};
 use scenarios::campaigns::RunTable;
 
-use super::importance;
+use super::{doubts, importance};
 use crate::compare::all_days::recommendation::Objection;
 use crate::compare::all_days::review::Review;
 use crate::compare::gate_result::GateResult;
@@ -12,7 +12,7 @@ use crate::compare::judged::Judged;
 use crate::findings::curves::Layout;
 use crate::findings::failed_checks::FailedChecks;
 use crate::findings::has_error;
-use crate::findings::saved_run::SavedRun;
+use crate::findings::saved_run::{AFTER, SavedRun};
 
 /// Most metrics that get a curve without `--metric`.
 const CURVES_MAX: usize = 3;
@@ -26,10 +26,18 @@ pub struct Findings {
     pub saved_run: Option<SavedRun>,
     /// Whether the candidates are one scenario before and after a change.
     is_of_change: bool,
+    /// The candidates that decide the exit code.
+    judged: Vec<usize>,
 }
 
 impl Findings {
-    pub(super) fn of(review: Review, is_of_change: bool) -> Findings {
+    pub(super) fn of(mut review: Review, is_of_change: bool) -> Findings {
+        let found = &review.usual().found;
+        let is_judged = |own: &usize| !is_of_change || found.labels[*own] == AFTER;
+        let judged = Vec::from_iter((0..found.labels.len()).filter(is_judged));
+        if found.passages.is_empty() && !review.is_stopped() {
+            review.doubt = doubts::of_advice(&review, &judged);
+        }
         let Judged { plan, found, runs, .. } = review.usual();
         let metrics: Vec<String> = if plan.metrics.is_empty() {
             importance::leading(plan, found, CURVES_MAX)
@@ -54,7 +62,7 @@ impl Findings {
         }
         let saved_run = if review.is_stopped() { None } else { SavedRun::of(&plan.candidates) };
         let checks = FailedChecks::of(found.labels.clone(), runs);
-        Findings { review, metrics, curves, checks, saved_run, is_of_change }
+        Findings { review, metrics, curves, checks, saved_run, is_of_change, judged }
     }
 
     /// Returns the sentences on a saved run, if the scenario is one.
@@ -81,18 +89,17 @@ impl Findings {
     pub fn is_as_expected(&self) -> bool {
         let review = &self.review;
         let Judged { found, runs, .. } = review.usual();
-        let judged = || (0..found.labels.len()).filter(|own| !self.is_of_change || *own != found.baseline);
+        let judged = || self.judged.iter().copied();
         let meets_bounds = |own: usize| {
             found.meets_bounds(own)
                 && !matches!(review.recommendation().objections[own], Some(Objection::Bound(..)))
         };
-        let is_cured =
-            |own| self.saved_run.as_ref().is_none_or(|run| run.is_cured(found.baseline, own, runs));
+        let is_cured = |own| self.saved_run.as_ref().is_none_or(|run| run.is_cured(0, own, runs));
         let is_sound = |own: usize| match self.is_of_change {
             // A cure is no surprise, even if the scenario expects the failure.
-            true => {
-                !runs.iter().any(|(key, run, _)| key.candidate == own && run.has_failed() && !run.as_expected)
-            }
+            true => !runs
+                .iter()
+                .any(|(key, run, _)| key.candidate == own && run.verdict != "pass" && run.is_unexpected()),
             false => found.unexpected[own] == 0,
         };
         let passes = if found.passages.is_empty() {
@@ -102,6 +109,7 @@ impl Findings {
                 && review.days.iter().flat_map(|day| &day.found.passages).all(GateResult::passes)
         };
         passes
+            && review.doubt.is_none()
             && !review.is_stopped()
             && !review.days.iter().any(|day| has_error(&day.runs))
             && (found.bounds.is_empty() || judged().any(meets_bounds))

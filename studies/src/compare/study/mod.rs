@@ -1,6 +1,7 @@
 //! A whole comparison: from a request, through the runs as written and on bad days, to the findings.
 
 pub mod document;
+mod doubts;
 mod findings;
 pub mod importance;
 mod plan;
@@ -103,6 +104,7 @@ impl Study {
         } else {
             usual.found = usual.found.gated(&self.gates, &usual.runs);
         }
+        let doubt = doubts::of_gates(&mut usual);
         let mut days = vec![usual];
         let mut coverage = None;
         if let Some(seeds) = self.bad_day_seeds {
@@ -114,6 +116,7 @@ impl Study {
             days[0].found.stopped |= campaign.is_stopped();
         }
         let mut review = Review::new(days, coverage);
+        review.doubt = doubt;
         if review.has_bad_days() || self.is_for_review {
             review.explain(campaign)?;
         }

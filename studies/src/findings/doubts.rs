@@ -1,0 +1,134 @@
+//! The doubts that could reverse the answer of a study. Each makes it unknown, and says what would settle it.
+
+use std::fmt;
+
+use scenarios::campaigns::caveat_tally::CaveatTally;
+use scenarios::campaigns::run_summary::AVAILABILITY;
+use scenarios::campaigns::{Candidate, RunSummary, RunTable};
+use scenarios::runner::caveats::Caveat;
+use scenarios::runner::verdicts::doubts::about_faults;
+
+use crate::varied::varied;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Doubt {
+    /// No run has tested these faults.
+    Faults(Caveat),
+    /// No run has evidence for this check.
+    Untested(String),
+    /// No run has a verdict on the check whose threshold is sought, at some value.
+    NoVerdict,
+    NoSuccess,
+    CutShort,
+    /// All candidates have the same runs.
+    NoEffect,
+    /// The answer may depend on these unknown numbers.
+    Unknowns(Vec<String>),
+}
+
+/// The runs of a study.
+#[derive(Clone, Copy)]
+pub(crate) struct Evidence<'a> {
+    pub(crate) candidates: &'a [Candidate],
+    pub(crate) runs: &'a RunTable,
+}
+
+impl Evidence<'_> {
+    /// Returns a doubt if the runs of the `judged` candidates have tested too little. Only the checks that `counts` selects
+    /// need evidence.
+    pub(crate) fn doubt(self, judged: &[usize], counts: &dyn Fn(&String) -> bool) -> Option<Doubt> {
+        let runs = || judged.iter().flat_map(|candidate| self.runs_of(*candidate));
+        let has_clients = |own: &usize| !self.candidates[*own].loaded.scenario.clients.is_empty();
+        let has_success = |run: &RunSummary| run.value(AVAILABILITY).is_some_and(|share| share > 0.0);
+        let first = runs().next()?;
+        if runs().any(|run| run.limit.is_some()) {
+            return Some(Doubt::CutShort);
+        }
+        if judged.iter().all(has_clients) && runs().all(|run| run.panic.is_none() && !has_success(run)) {
+            return Some(Doubt::NoSuccess);
+        }
+        // The faults of a saved run are those that a hunt drew, and its seed is the test.
+        if self.candidates.iter().all(|own| own.loaded.seed.is_some()) {
+            return None;
+        }
+        let all: Option<Vec<Caveat>> =
+            (0..self.candidates.len()).map(|own| self.untested_fault(own)).collect();
+        let of_faults = all.and_then(|all| all.into_iter().next()).map(Doubt::Faults);
+        let is_untested = |check: &&String| counts(check) && runs().all(|run| run.untested.contains(check));
+        of_faults.or_else(|| first.untested.iter().find(is_untested).cloned().map(Doubt::Untested))
+    }
+
+    /// Returns a doubt if a candidate escapes a fault that its rivals suffer, although no setting of the faults differs.
+    pub(crate) fn escape(self, candidate: usize) -> Option<Doubt> {
+        let fault =
+            self.untested_fault(candidate).filter(|own| matches!(own, Caveat::FaultNeverInjected { .. }))?;
+        let is_meant = self.candidates[candidate].loaded.seed.is_some()
+            || varied(self.candidates).iter().any(|setting| setting.path.starts_with("faults"));
+        (!is_meant).then_some(Doubt::Faults(fault))
+    }
+
+    /// Returns whether all candidates have the same run for each seed.
+    pub(crate) fn are_identical(self) -> bool {
+        let results = |candidate| {
+            self.runs_of(candidate).map(|run| (&run.fingerprint, &run.metrics, &run.failed_checks))
+        };
+        self.candidates.len() > 1 && (1..self.candidates.len()).all(|other| results(0).eq(results(other)))
+    }
+
+    fn runs_of(&self, candidate: usize) -> impl Iterator<Item = &RunSummary> {
+        self.runs.iter().filter(move |(key, ..)| key.candidate == candidate).map(|(_, run, _)| run)
+    }
+
+    fn untested_fault(self, candidate: usize) -> Option<Caveat> {
+        let tally = self.runs.caveats(|own| (own == candidate).then_some(""));
+        tally.untested_faults(&self.candidates[candidate].loaded.scenario).into_iter().next()
+    }
+}
+
+impl Doubt {
+    /// Returns a doubt if a study that tries no ranges has unknown numbers.
+    pub(crate) fn of_assumptions(runs: &RunTable) -> Option<Doubt> {
+        runs.iter().flat_map(|(_, run, _)| &run.caveats).find_map(|caveat| match caveat {
+            Caveat::Assumed { numbers } => Some(Doubt::Unknowns(numbers.clone())),
+            _ => None,
+        })
+    }
+
+    /// Returns the sentence with which a result begins.
+    #[must_use]
+    pub fn sentence(&self) -> String {
+        format!("The answer is UNKNOWN: {self}")
+    }
+
+    /// Drops the caveats that this doubt states.
+    #[must_use]
+    pub fn beside(&self, caveats: CaveatTally) -> CaveatTally {
+        match self {
+            Doubt::Faults(caveat) => caveat.split().iter().fold(caveats, CaveatTally::without),
+            Doubt::Unknowns(_) => caveats.without_assumptions(),
+            _ => caveats,
+        }
+    }
+}
+
+impl fmt::Display for Doubt {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Doubt::Faults(caveat) => f.write_str(&about_faults(caveat)),
+            Doubt::Untested(check) => {
+                write!(f, "no run has evidence for the check \"{check}\"; `squall run` says what it lacks")
+            }
+            Doubt::NoVerdict => {
+                f.write_str("the check has no verdict at some values; narrow the range, or lengthen the run")
+            }
+            Doubt::NoSuccess => f.write_str("no operation succeeded in any run; check the load and run.duration"),
+            Doubt::CutShort => f.write_str("some runs were cut short; raise run.limits"),
+            Doubt::NoEffect => f.write_str(
+                "all candidates have the same runs; add a load or a fault under which their difference matters",
+            ),
+            Doubt::Unknowns(numbers) => {
+                write!(f, "it may depend on the unknown {}; measure that, and give it with --set", numbers.join(", "))
+            }
+        }
+    }
+}

@@ -1,0 +1,151 @@
+//! A study decides, or exits with 1 and says why it cannot.
+
+use serde_json::Value;
+
+use super::{Workbench, assert_heading, assert_says, compare};
+use crate::common::{code, err, json};
+
+const P99: &str = "--gate=latency_ms_p99<=+5%";
+const AVAILABLE: &str = "--gate=availability>=-1%";
+const NEVER: &str =
+    r#"--set=faults=[(when: On(event: Mark("rejected")), target: Group("web"), fault: Pause)]"#;
+
+/// Writes a graph whose runs have about 20 operations.
+fn small(name: &str) -> Workbench {
+    let bench = Workbench::new(&format!("unknown-{name}"));
+    bench.write(
+        "model.yaml",
+        "model: {Service: {users: {calls: [{to: web, policies: [Timeout: 1s]}]}, \
+         services: {web: {workers: 9, steps: [Work: {Exponential: {mean: 20ms}}, Fail: 0%]}}}}\n\
+         load: {web: 10/s}\nrun: {duration: 2s, drain: 2s}\n",
+    );
+    bench
+}
+
+fn ask(bench: &Workbench, command: &str, more: &[&str]) -> (i32, Value) {
+    let output = bench.squall(&[&[command, "model.yaml", "--json"], more].concat());
+    assert!(code(&output) < 2, "{more:?}: {}", err(&output));
+    (code(&output), json(&output))
+}
+
+fn gate(found: &Value) -> (&str, u64) {
+    let gate = &found["gates"][0];
+    (gate["verdict"].as_str().unwrap(), gate["worlds"].as_u64().unwrap())
+}
+
+#[test]
+fn a_gate_within_the_noise_is_undecided_however_it_runs() {
+    let bench = small("noise");
+    // Another user node shifts the random streams of the service.
+    let twin = ["--change=model.Service.users.nodes=2", "--gate=latency_ms_p99<=+1%", "--seeds-max=60"];
+    let (exit, found) = compare(&bench, &[&twin[..], &["--jobs=1", "--junit=gates.xml"]].concat());
+    assert_eq!((exit, gate(&found)), (1, ("unknown", 60)));
+    assert_says(&found, "is UNDECIDED");
+    assert_heading(&bench, "Undecided: after neither passes nor fails");
+    assert!(bench.read("gates.xml").contains("Use --seeds-max 600"));
+    for _ in ["store", "resume"] {
+        assert_eq!(compare(&bench, &[&twin[..], &["--jobs=3", "--out=out"]].concat()).1, found);
+    }
+}
+
+#[test]
+fn a_gate_adds_the_seeds_that_it_needs() {
+    let bench = small("seeds");
+    for (change, expected) in [
+        ("model.yaml", (0, ("pass", 8))),
+        ("--change=workers=10", (0, ("pass", 60))),
+        ("--change=network.link.latency=50ms", (1, ("fail", 8))),
+    ] {
+        let (exit, found) = compare(&bench, &[change, P99]);
+        assert_eq!((exit, gate(&found)), expected, "{change}");
+    }
+    // The first two seeds do not have this loss.
+    let rare = r#"--change=faults=[(when: At(0s), target: Group("web"), fault: Pause, probability: 20%)]"#;
+    let (exit, found) = ask(&bench, "compare", &[rare, AVAILABLE, "--seeds=2"]);
+    assert_eq!((exit, gate(&found).0), (1, "fail"));
+}
+
+#[test]
+fn a_bound_counts_beside_a_gate_and_for_the_changed_candidate() {
+    let bench = small("bounds");
+    let worse = ["--change=fail=30%", "--require=availability>=99%", "--metric=availability"];
+    assert_eq!(compare(&bench, &worse).0, 1);
+    assert_eq!(compare(&bench, &[&worse[..], &["--gate=availability>=-90%"]].concat()).0, 1);
+    let (exit, found) = compare(&bench, &[&worse[..], &["--baseline=after"]].concat());
+    assert_eq!((exit, &found["worlds"]), (1, &20.into()));
+}
+
+#[test]
+fn a_sweep_recommends_only_a_point_that_surely_meets_its_bounds() {
+    let bench = small("sweep");
+    let sweep = |more: &[&str]| ask(&bench, "sweep", &[&["--vary=fail=10%,50%", "--seeds=1"], more].concat());
+    // The mean of the first seed is 100%, and the true one is 90%.
+    let (exit, found) = sweep(&["--maximize=availability", "--require=availability>=97%"]);
+    assert_eq!((exit, &found["best"]), (1, &Value::Null));
+    assert_eq!(sweep(&["--maximize=availability", "--require=availability>=70%"]).0, 0);
+    assert_eq!(sweep(&["--metric=availability", "--require=availability>=97%"]).0, 1);
+}
+
+#[test]
+fn a_bound_that_decides_nothing_is_refused() {
+    let bench = small("refused");
+    for (line, says) in [
+        ("compare --change=fail=30% --gate=availability>=-2", "'availability>=-2%'"),
+        ("compare --change=fail=30% --gate=throughput>=-100%", "no run can fail"),
+        ("compare --change=fail=30% --metric=availability --require=error_rate<5", "'error_rate<5%'"),
+        ("compare --change=fail=30% --gate=availability>=-2% --seeds=9 --seeds-max=9", "--seeds-max 60"),
+        ("compare --change=fail=30% --seeds-max=500", "--seeds-max requires"),
+        ("sweep --vary=fail=0%,9% --metric=availability --require=availability>=99", "no run can meet"),
+        ("capacity --require=error_rate_during<5", "no run can fail"),
+    ] {
+        let output = bench.squall(&Vec::from_iter(line.split(' ').chain(["model.yaml"])));
+        assert!(code(&output) == 2 && err(&output).contains(says), "{line}: {}", err(&output));
+    }
+}
+
+#[test]
+fn the_changed_candidate_decides_the_exit_code() {
+    let bench = small("cure");
+    let broken = ["--set=checks=[Available(99%)]", "--set=fail=50%"];
+    for (change, expected) in [("--change=fail=0%", 0), ("--change=fail=40%", 1)] {
+        assert_eq!(compare(&bench, &[&broken[..], &[change]].concat()).0, expected, "{change}");
+    }
+    bench.squall(&[&["run", "model.yaml", "--out=run"], &broken[..]].concat());
+    for (more, expected) in
+        [(&["--change=fail=0%"][..], 0), (&["--change=workers=8"], 1), (&["--change=fail=45%", AVAILABLE], 1)]
+    {
+        let output = bench.squall(&[&["compare", "run/run.capsule", "--seeds=6"], more].concat());
+        assert_eq!(code(&output), expected, "{more:?}: {}", err(&output));
+    }
+}
+
+#[test]
+fn a_study_of_nothing_is_unknown() {
+    let bench = small("nothing");
+    let faster = "--change=network.link.latency=1us";
+    for (command, more, says) in [
+        ("compare", &[NEVER, faster, AVAILABLE][..], "never injected"),
+        ("compare", &[NEVER, faster], "never injected"),
+        ("compare", &["--set=fail=100%", faster, AVAILABLE], "no operation succeeded"),
+        ("compare", &["--change=workers=10"], "the same runs"),
+        ("sweep", &["--vary=workers=9,10", "--minimize=latency_ms_p99"], "the same runs"),
+        ("sweep", &["--vary=fail=0%,9%", "--metric=availability", "--max-events=50"], "cut short"),
+    ] {
+        let (exit, found) = ask(&bench, command, &[more, &["--seeds=2"]].concat());
+        assert!(exit == 1 && found["doubt"].to_string().contains(says), "{more:?}: {found}");
+    }
+    let (exit, found) = ask(&bench, "compare", &[faster, "--seeds=2"]);
+    assert_eq!((exit, &found["caveats"]), (0, &Value::Array(Vec::new())));
+}
+
+#[test]
+fn a_trigger_without_an_effect_gives_no_region() {
+    let bench = small("trigger");
+    for (fault, expected) in [("SlowDisk(factor: 50)", (1, "unknown")), ("Pause", (0, "stable"))] {
+        let faults =
+            format!(r#"--set=faults=[(when: At(1s), target: Group("web"), fault: {fault}, duration: 0.1s)]"#);
+        let more = [&faults, "--set=run.recovery=2s", "--load=load.web=10/s", "--seeds=1"];
+        let (exit, found) = ask(&bench, "metastable", &more);
+        assert_eq!((exit, found["regions"][0]["region"].as_str().unwrap()), expected);
+    }
+}
