@@ -28,9 +28,10 @@ fn runs_and_studies_have_the_documents_of_their_commands() {
     let swept = sim.sweep(options).unwrap();
     assert_agrees(&swept.to_json(), swept.as_expected(), "sweep", &options);
     assert_eq!(swept.best(), Some("loss=0%"));
-    for caveats in [run.caveats(), explored.caveats(), compared.caveats(), swept.caveats()] {
+    for caveats in [run.caveats(), explored.caveats()] {
         assert!(caveats.concat().contains("no checks"), "{caveats:?}");
     }
+    assert!(compared.caveats().is_empty() && swept.caveats().is_empty());
 }
 
 #[test]

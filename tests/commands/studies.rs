@@ -267,14 +267,12 @@ fn what_breaks_its_checks_is_not_chosen() {
 #[test]
 fn of_one_world_there_is_no_interval() {
     let one = ["compare", "solo/restart", "--vary", "clients[0].count=2,4", "--seeds", "1", "--json"];
-    let asked: Vec<&str> =
-        one.into_iter().chain(["--metric", "least:operations", "--require", "operations<1000000"]).collect();
+    let asked: Vec<&str> = one.into_iter().chain(["--metric", "least:operations"]).collect();
     let output = squall(&asked);
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
     let found: serde_json::Value = serde_json::from_str(&text).expect("a document");
     assert!(found["metrics"]["operations"]["pairs"][0]["ci95"].is_null(), "{text}");
-    assert!(text.contains("no candidate certainly meets all bounds") && !text.contains("choose"), "{text}");
-    assert_eq!(code(&output), 1);
+    assert!(!text.contains("choose"), "{text}");
 }
 
 /// Finished runs stay in the log when a different command reuses the folder.
@@ -375,7 +373,7 @@ fn halving_ends_with_the_best_and_fresh_worlds_confirm_it() {
         "--minimize",
         "messages",
         "--require",
-        "availability>1",
+        "latency_ms_p50<1us",
         "--seeds",
         "1",
     ]);

@@ -77,8 +77,9 @@ const REFUSED: [(&str, &str, &str); 7] = [
 fn complaint(number: usize) -> Option<String> {
     let ((kind, words, cause), (command, forms)) =
         (CAVEATS[number / COMMANDS.len()], COMMANDS[number % COMMANDS.len()]);
-    if kind == "no_check" && command.starts_with("validate") {
-        // The recording is the check.
+    let judges_metrics =
+        ["validate", "compare", "sweep", "metastable"].iter().any(|own| command.starts_with(own));
+    if kind == "no_check" && judges_metrics {
         return None;
     }
     let (scenario, parameter, load) = if kind == "duration_ignored" {
@@ -100,7 +101,8 @@ fn complaint(number: usize) -> Option<String> {
         return (code(&output) != 2 || !text.contains(message))
             .then(|| format!("{line} is not refused: {text}"));
     }
-    if !text.split("caveat: ").skip(1).any(|rest| rest.contains(words)) {
+    let follows = |start: &str| text.split(start).skip(1).any(|rest| rest.contains(words));
+    if !["caveat: ", "UNKNOWN", "UNDECIDED"].into_iter().any(follows) {
         return Some(format!("{line}: no {kind} in the text: {text}"));
     }
     if forms > Forms::Text && !kinds(&document(&line)).contains(&kind) {

@@ -113,8 +113,7 @@ fn a_load_above_the_capacity_is_not_stable() {
 fn a_trigger_without_an_effect_makes_no_system_vulnerable() {
     let slow = "metastable healthy-service.yaml --seeds 1 --set faults[0].fault=Slow(factor:2) --load load.api=4/s,5/s \
                 --duration faults[0].duration=1us..2us --recovered availability_after>=0.95";
-    assert_says(slow, 0, "had no effect");
-    assert_says(slow, 0, "load 4/s: stable");
+    assert_says(slow, 1, "load 4/s: unknown the trigger had no effect");
 }
 
 #[test]

@@ -87,8 +87,6 @@ fn verdict(review: &Review) -> String {
         format!("Undecided: {note}")
     } else if review.usual().shown().next().is_none() {
         "Undecided: select metrics with --metric".into()
-    } else if gates().count() == 0 && review.days.iter().all(|day| day.caveats().has_idle_setting()) {
-        "Undecided: a setting has no effect on the runs".into()
     } else if balances().any(|balance| balance.worst().is_some()) {
         let gains = balances().all(|balance| !balance.gains.is_empty());
         format!(

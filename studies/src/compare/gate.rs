@@ -216,8 +216,9 @@ impl Gate {
         }
         let [lacks, of_baseline] = [pair, [found.baseline, candidate]]
             .map(|pair| self.lacks(found, runs, pair, by_interval != Decision::Fails));
-        let lacks_more = lacks > of_baseline
-            && (lacks == found.seeds.len() as u64 || sign_test(lacks, of_baseline) < LEVEL);
+        let is_beyond_chance = lacks == found.seeds.len() as u64 || sign_test(lacks, of_baseline) < LEVEL;
+        let lacks_more =
+            lacks > of_baseline && is_beyond_chance || lacks > 0 && runs.policy_error().is_some();
         let decision = match by_interval {
             _ if lacks_more => Decision::Fails,
             Decision::Passes if lacks > 0 => Decision::Undecided,

@@ -1,12 +1,14 @@
 //! The doubts that could reverse the answer of a study. Each makes it unknown, and says what would settle it.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use scenarios::campaigns::caveat_tally::CaveatTally;
 use scenarios::campaigns::run_summary::AVAILABILITY;
 use scenarios::campaigns::{Candidate, RunSummary, RunTable};
 use scenarios::runner::caveats::Caveat;
-use scenarios::runner::verdicts::doubts::about_faults;
+use scenarios::runner::verdicts::doubts::{FAULTS, about_faults};
+use scenarios::runner::verdicts::rule::shortage;
 
 use crate::varied::varied;
 
@@ -14,8 +16,11 @@ use crate::varied::varied;
 pub enum Doubt {
     /// No run has tested these faults.
     Faults(Caveat),
-    /// No run has evidence for this check.
-    Untested(String),
+    /// Too few runs have evidence for a check. The caveat says what they lack.
+    Untested {
+        shortage: String,
+        caveat: Option<Caveat>,
+    },
     /// No run has a verdict on the check whose threshold is sought, at some value.
     NoVerdict,
     NoSuccess,
@@ -40,7 +45,7 @@ impl Evidence<'_> {
         let runs = || judged.iter().flat_map(|candidate| self.runs_of(*candidate));
         let has_clients = |own: &usize| !self.candidates[*own].loaded.scenario.clients.is_empty();
         let has_success = |run: &RunSummary| run.value(AVAILABILITY).is_some_and(|share| share > 0.0);
-        let first = runs().next()?;
+        runs().next()?;
         if runs().any(|run| run.limit.is_some()) {
             return Some(Doubt::CutShort);
         }
@@ -54,8 +59,17 @@ impl Evidence<'_> {
         let all: Option<Vec<Caveat>> =
             (0..self.candidates.len()).map(|own| self.untested_fault(own)).collect();
         let of_faults = all.and_then(|all| all.into_iter().next()).map(Doubt::Faults);
-        let is_untested = |check: &&String| counts(check) && runs().all(|run| run.untested.contains(check));
-        of_faults.or_else(|| first.untested.iter().find(is_untested).cloned().map(Doubt::Untested))
+        let count = runs().count() as u64;
+        let untested = |check: &String| {
+            let tested = runs().filter(|run| !run.untested.contains(check)).count() as u64;
+            let shortage = shortage(&format!("the check \"{check}\""), tested, count)?;
+            let caveat = runs().flat_map(|run| &run.caveats).find(|own| own.concerns(check)).cloned();
+            Some(Doubt::Untested { shortage, caveat })
+        };
+        let checks: BTreeSet<&String> = runs().flat_map(|run| &run.untested).collect();
+        of_faults.or_else(|| {
+            checks.into_iter().filter(|check| *check != FAULTS && counts(check)).find_map(untested)
+        })
     }
 
     /// Returns a doubt if a candidate escapes a fault that its rivals suffer, although no setting of the faults differs.
@@ -105,6 +119,7 @@ impl Doubt {
     pub fn beside(&self, caveats: CaveatTally) -> CaveatTally {
         match self {
             Doubt::Faults(caveat) => caveat.split().iter().fold(caveats, CaveatTally::without),
+            Doubt::Untested { caveat: Some(caveat), .. } => caveats.without(caveat),
             Doubt::Unknowns(_) => caveats.without_assumptions(),
             _ => caveats,
         }
@@ -115,11 +130,10 @@ impl fmt::Display for Doubt {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Doubt::Faults(caveat) => f.write_str(&about_faults(caveat)),
-            Doubt::Untested(check) => {
-                write!(f, "no run has evidence for the check \"{check}\"; `squall run` says what it lacks")
-            }
+            Doubt::Untested { caveat: Some(caveat), .. } => caveat.fmt(f),
+            Doubt::Untested { shortage, caveat: None } => write!(f, "{shortage}; `squall run` says what a run lacks"),
             Doubt::NoVerdict => {
-                f.write_str("the check has no verdict at some values; narrow the range, or lengthen the run")
+                f.write_str("to get a verdict at every value, narrow the range or lengthen the run")
             }
             Doubt::NoSuccess => f.write_str("no operation succeeded in any run; check the load and run.duration"),
             Doubt::CutShort => f.write_str("some runs were cut short; raise run.limits"),

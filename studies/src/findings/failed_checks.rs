@@ -4,6 +4,7 @@ use checks::metric::failure_rate::FailureRate;
 use checks::stats::proportion::Proportion;
 use scenarios::campaigns::failures::Failures;
 use scenarios::campaigns::{RunKey, RunTable};
+use scenarios::runner::verdicts::doubts::FAULTS;
 use serde::Serialize;
 use sim_core::types::number::{counted, whole};
 
@@ -43,10 +44,16 @@ impl FailedChecks {
         let any = Failures::of(runs, FailureRate::AnyCheck, labels.len());
         FailedChecks {
             by_check: Failures::by_check(runs, labels.len()),
-            undecided: Failures::undecided(runs),
+            // A caveat names the faults that a run has not tested.
+            undecided: Failures::undecided(runs).into_iter().filter(|(check, _)| check != FAULTS).collect(),
             any,
             labels,
         }
+    }
+
+    /// Forgets the checks without a verdict.
+    pub(crate) fn without_undecided(self) -> FailedChecks {
+        FailedChecks { undecided: Vec::new(), ..self }
     }
 
     /// Returns a sentence for each check that fails or is undecided. `noun` is the plural for the candidates.

@@ -51,8 +51,10 @@ impl Findings {
 
     fn new(setup: Setup, mut map: StabilityMap, trials: &Trials) -> Findings {
         let labels: Vec<String> = trials.probes.iter().map(|probe| probe.settings.join(" ")).collect();
-        let caveats = trials.runs.caveats(|probe| Some(labels.get(probe)?)).without(&Caveat::NoCheck);
-        let checks = FailedChecks::of(labels, &trials.runs);
+        // The search judges a metric, and it removes the trigger itself.
+        let caveats = trials.runs.caveats(|probe| Some(labels.get(probe)?));
+        let caveats = caveats.without(&Caveat::NoCheck).without(&Caveat::NothingToRecoverFrom);
+        let checks = FailedChecks::of(labels, &trials.runs).without_undecided();
         map.conclusions.extend(checks.sentences("trials"));
         let doubt = Doubt::of_assumptions(&trials.runs);
         map.conclusions.splice(..0, doubt.as_ref().map(Doubt::sentence));

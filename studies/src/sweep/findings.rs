@@ -73,8 +73,13 @@ impl Findings {
 
     /// Returns the conclusions, the answer first.
     pub fn conclusions(&self) -> Vec<String> {
-        let mut sentences = Vec::from_iter(self.doubt.as_ref().map(Doubt::sentence));
-        sentences.extend(self.thresholds.iter().flat_map(|found| found.sentences(&self.plan)));
+        let mut sentences =
+            Vec::from_iter(self.thresholds.iter().flat_map(|found| found.sentences(&self.plan)));
+        match &self.doubt {
+            Some(Doubt::NoVerdict) => sentences.push(Doubt::NoVerdict.to_string()),
+            Some(doubt) => sentences.insert(0, doubt.sentence()),
+            None => {}
+        }
         if self.result.stopped {
             return sentences;
         }

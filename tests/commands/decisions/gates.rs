@@ -48,6 +48,7 @@ fn the_exit_code_says_worse() {
 
 /// Local reads are faster, and stale.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_gate_fails_a_candidate_that_breaks_a_safety_check() {
     let scenario = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/verdicts/cases/laws/raft.ron");
     let gated = |ways: &str, expect: &str| {
@@ -140,4 +141,33 @@ fn a_bad_gate_is_refused() {
     let one = squall(&["compare", "solo/restart", "--gate", "latency_ms_p50<=+5%"]);
     assert_eq!(code(&one), 2);
     assert!(err(&one).contains("squall compare BASELINE CANDIDATE"), "{}", err(&one));
+}
+
+/// Prints the figures of the book. Without queues, the work's median scales every percentile, so the truth is known.
+#[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
+fn gates_rarely_err_on_simulated_systems() {
+    let bench = super::Workbench::new("decisions-error-rates");
+    let web = "web: {workers: 99, steps: [Call: {to: api}]}";
+    let api = "api: {workers: 99, steps: [Work: {LogNormal: {median: 100ms, sigma: 0.2}}]}";
+    let graph = |first: &str, second: &str| {
+        format!(
+            "model: {{Service: {{users: {{calls: [{{to: web}}]}}, services: {{{first}, {second}}}}}}}\n\
+             network: {{link: {{latency: 1us}}}}\nload: {{web: 20/s}}\nrun: {{duration: 3s, drain: 2s}}\n"
+        )
+    };
+    bench.write("before.yaml", graph(web, api));
+    for (median, wrong) in [("100ms", "fail"), ("105.5ms", "pass")] {
+        bench.write("after.yaml", graph(&api.replace("100ms", median), web));
+        let verdict = |trial: u32| {
+            let seeds = format!("--seeds={trial}000..{trial}020");
+            let found =
+                bench.json(&["compare", "before.yaml", "after.yaml", "--gate=latency_ms_p99<=+5%", &seeds]);
+            found["gates"][0]["verdict"].clone()
+        };
+        let all = Vec::from_iter((1..=20).map(verdict));
+        let count = |verdict: &str| all.iter().filter(|own| *own == verdict).count();
+        println!("{median}: {} pass, {} fail, {} undecided", count("pass"), count("fail"), count("unknown"));
+        assert_eq!(count(wrong), 0, "{median}");
+    }
 }

@@ -53,7 +53,7 @@ fn a_gate_adds_the_seeds_that_it_needs() {
     let bench = small("seeds");
     for (change, expected) in [
         ("model.yaml", (0, ("pass", 8))),
-        ("--change=workers=10", (0, ("pass", 60))),
+        ("--change=web.workers=10", (0, ("pass", 60))),
         ("--change=network.link.latency=50ms", (1, ("fail", 8))),
     ] {
         let (exit, found) = compare(&bench, &[change, P99]);
@@ -106,14 +106,16 @@ fn a_bound_that_decides_nothing_is_refused() {
 #[test]
 fn the_changed_candidate_decides_the_exit_code() {
     let bench = small("cure");
-    let broken = ["--set=checks=[Available(99%)]", "--set=fail=50%"];
-    for (change, expected) in [("--change=fail=0%", 0), ("--change=fail=40%", 1)] {
+    let broken = ["--set=checks=[Available(80%)]", "--set=fail=50%", "--set=load.web=50/s"];
+    for (change, expected) in [("--change=fail=0%", 0), ("--change=fail=45%", 1)] {
         assert_eq!(compare(&bench, &[&broken[..], &[change]].concat()).0, expected, "{change}");
     }
     bench.squall(&[&["run", "model.yaml", "--out=run"], &broken[..]].concat());
-    for (more, expected) in
-        [(&["--change=fail=0%"][..], 0), (&["--change=workers=8"], 1), (&["--change=fail=45%", AVAILABLE], 1)]
-    {
+    for (more, expected) in [
+        (&["--change=fail=0%"][..], 0),
+        (&["--change=web.workers=8"], 1),
+        (&["--change=fail=45%", AVAILABLE], 1),
+    ] {
         let output = bench.squall(&[&["compare", "run/run.capsule", "--seeds=6"], more].concat());
         assert_eq!(code(&output), expected, "{more:?}: {}", err(&output));
     }
@@ -127,8 +129,8 @@ fn a_study_of_nothing_is_unknown() {
         ("compare", &[NEVER, faster, AVAILABLE][..], "never injected"),
         ("compare", &[NEVER, faster], "never injected"),
         ("compare", &["--set=fail=100%", faster, AVAILABLE], "no operation succeeded"),
-        ("compare", &["--change=workers=10"], "the same runs"),
-        ("sweep", &["--vary=workers=9,10", "--minimize=latency_ms_p99"], "the same runs"),
+        ("compare", &["--change=web.workers=10"], "the same runs"),
+        ("sweep", &["--vary=web.workers=9,10", "--minimize=latency_ms_p99"], "the same runs"),
         ("sweep", &["--vary=fail=0%,9%", "--metric=availability", "--max-events=50"], "cut short"),
     ] {
         let (exit, found) = ask(&bench, command, &[more, &["--seeds=2"]].concat());
