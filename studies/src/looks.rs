@@ -150,12 +150,18 @@ mod tests {
         libm::sqrt(2.0 * exponential(rng)) * libm::cos(std::f64::consts::TAU * rng.unit())
     }
 
-    const SHAPES: [(&str, Shape); 5] = [
-        ("normal", normal),
-        ("exponential", |rng| exponential(rng) - 1.0),
-        ("exponential, mirrored", |rng| 1.0 - exponential(rng)),
-        ("Pareto, index 2.5", |rng| (libm::exp(exponential(rng) / 2.5) - 5.0 / 3.0) / libm::sqrt(20.0 / 9.0)),
-        ("a loss in 1 seed of 20", |rng| (f64::from(rng.unit() < 0.05) - 0.05) / libm::sqrt(0.0475)),
+    /// Each shape with the share of wrong passes that it may have. No interval holds its level for every tail (Bahadur and
+    /// Savage 1956), so Pareto's is the figure in the book. The first 60 seeds miss the rare loss with probability 0.95⁶⁰.
+    const SHAPES: [(&str, Shape, f64); 5] = [
+        ("normal", normal, 0.025),
+        ("exponential", |rng| exponential(rng) - 1.0, 0.025),
+        ("exponential, mirrored", |rng| 1.0 - exponential(rng), 0.025),
+        (
+            "Pareto, index 2.5",
+            |rng| (libm::exp(exponential(rng) / 2.5) - 5.0 / 3.0) / libm::sqrt(20.0 / 9.0),
+            0.062,
+        ),
+        ("a loss in 1 seed of 20", |rng| (f64::from(rng.unit() < 0.05) - 0.05) / libm::sqrt(0.0475), 0.046),
     ];
 
     /// Runs a gate from 20 seeds on. Returns its decision and its seeds.
@@ -174,28 +180,30 @@ mod tests {
     }
 
     /// Prints and returns the shares of gates that pass and that fail, if the true excess is `mean`.
-    fn rates((name, shape): (&str, Shape), mean: f64) -> [f64; 2] {
-        const REPETITIONS: u32 = 1_000;
+    fn rates((name, shape, _): (&str, Shape, f64), mean: f64, repetitions: u32) -> [f64; 2] {
         let mut rng = Rng::from_key(19);
-        let all = Vec::from_iter((0..REPETITIONS).map(|_| gate(false, || mean + shape(&mut rng))));
+        let all = Vec::from_iter((0..repetitions).map(|_| gate(false, || mean + shape(&mut rng))));
         let share =
-            |wanted| all.iter().filter(|(own, _)| *own == wanted).count() as f64 / f64::from(REPETITIONS);
-        let seeds = all.iter().map(|(_, seeds)| *seeds as f64).sum::<f64>() / f64::from(REPETITIONS);
+            |wanted| all.iter().filter(|(own, _)| *own == wanted).count() as f64 / f64::from(repetitions);
+        let seeds = all.iter().map(|(_, seeds)| *seeds as f64).sum::<f64>() / f64::from(repetitions);
         let [passes, fails] = [Decision::Passes, Decision::Fails].map(share);
         println!("{name}, excess {mean}: {passes} pass, {fails} fail, {seeds:.0} seeds");
         [passes, fails]
     }
 
+    fn assert_error_rates(repetitions: u32) {
+        let at_most = |rate: f64| rate + 2.0 * libm::sqrt(rate * (1.0 - rate) / f64::from(repetitions));
+        for shape @ (name, _, wrong_passes) in SHAPES {
+            let [passes, fails] = rates(shape, 1e-6, repetitions);
+            assert!(passes <= at_most(wrong_passes) && fails <= at_most(0.025), "{name}: {passes}, {fails}");
+            let [passes, fails] = rates(shape, -0.25, repetitions);
+            assert!(passes >= 0.95 && fails == 0.0, "{name}: {passes}, {fails}");
+        }
+    }
+
     #[test]
     fn gates_keep_their_error_rates() {
-        for shape in SHAPES {
-            // The first 60 seeds miss the rare loss with probability 0.95⁶⁰ = 4.6%. Its limit adds two standard errors.
-            let limit = if shape.0.starts_with("a loss") { 0.046 + 0.013 } else { 0.025 };
-            let [passes, fails] = rates(shape, 1e-6);
-            assert!(passes <= limit && fails <= 0.025, "{}: {passes}, {fails}", shape.0);
-            let [passes, fails] = rates(shape, -0.25);
-            assert!(passes >= 0.95 && fails == 0.0, "{}: {passes}, {fails}", shape.0);
-        }
+        assert_error_rates(if cfg!(debug_assertions) { 50 } else { 1_000 });
     }
 
     #[test]

@@ -286,6 +286,7 @@ fn a_world_that_panicked_is_an_internal_error() {
             if run["scenario"] == hash.as_str() && run["seed"] == 2 {
                 let fields = run.as_object_mut().expect("fields");
                 fields.remove("run");
+                fields.remove("untested");
                 fields.insert("panic".into(), "an index out of bounds".into());
                 if *log == "worlds.jsonl" {
                     fields.insert("verdict".into(), "panic".into());

@@ -51,8 +51,9 @@ fn a_gate_within_the_noise_is_undecided_however_it_runs() {
 #[test]
 fn a_gate_adds_the_seeds_that_it_needs() {
     let bench = small("seeds");
+    bench.write("copy.yaml", bench.read("model.yaml"));
     for (change, expected) in [
-        ("model.yaml", (0, ("pass", 8))),
+        ("copy.yaml", (0, ("pass", 8))),
         ("--change=web.workers=10", (0, ("pass", 60))),
         ("--change=network.link.latency=50ms", (1, ("fail", 8))),
     ] {
@@ -124,7 +125,7 @@ fn the_changed_candidate_decides_the_exit_code() {
 #[test]
 fn a_study_of_nothing_is_unknown() {
     let bench = small("nothing");
-    let faster = "--change=network.link.latency=1us";
+    let faster = "--change=network.link.latency=Fixed(1us)";
     for (command, more, says) in [
         ("compare", &[NEVER, faster, AVAILABLE][..], "never injected"),
         ("compare", &[NEVER, faster], "never injected"),
