@@ -67,7 +67,9 @@ class Capacity(Result):
     @property
     def verdict(self) -> Verdict:
         """The verdict is "fail" if no load meets the objective, even without a failure."""
-        return "unknown" if self["stopped"] else "pass" if self.ok else "fail"
+        if self.ok:
+            return "pass"
+        return "unknown" if self["stopped"] or self["days"][0]["capacity"] is not None else "fail"
 
     @property
     def conclusions(self) -> list[str]:

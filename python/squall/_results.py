@@ -186,8 +186,16 @@ class Exploration(_Campaign):
 class _Study(_Campaign):
     @property
     def verdict(self) -> Verdict:
-        """The verdict is "fail" if a gate fails, no candidate meets the bounds, or a result is unexpected."""
-        return "unknown" if self["stopped"] else "pass" if self.ok else "fail"
+        """The verdict is "fail" if a gate fails, no candidate meets the bounds, or a result is unexpected.
+
+        It is "unknown" if a gate is undecided, or the runs have tested too little.
+        """
+        if self.ok:
+            return "pass"
+        days = [self.json, *self.json.get("bad_days", [])]
+        gates = {gate["verdict"] for day in days for gate in day.get("gates", [])}
+        is_open = "fail" not in gates and ("unknown" in gates or "doubt" in self.json)
+        return "unknown" if self["stopped"] or is_open else "fail"
 
     @property
     def conclusions(self) -> list[str]:

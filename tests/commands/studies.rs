@@ -68,7 +68,7 @@ const SWEEP: &[&str] = &[
     "--pareto",
     "latency_ms_p99,most:operations",
     "--seeds",
-    "4",
+    "20",
 ];
 const METASTABLE: &[&str] = &[
     "metastable",
@@ -223,7 +223,7 @@ fn a_comparison_that_is_written_down_runs_by_its_name() {
     std::fs::write(&own_file, text).expect("written");
     let own_file = own_file.to_string_lossy();
     let mine = found(&["compare", &own_file, "--baseline", "many", "--json"]);
-    assert_eq!((&mine["baseline"], &mine["worlds"]), (&"many".into(), &8.into()));
+    assert_eq!((&mine["baseline"], &mine["worlds"]), (&"many".into(), &20.into()));
     assert_eq!(mine["bounds"][0]["kept"], serde_json::json!(["few", "many"]), "{mine:#}");
     let last = mine["conclusions"].as_array().and_then(|all| all.last()).expect("a sentence");
     assert!(

@@ -13,9 +13,12 @@ use super::answers::{Answers, Evidence, Question};
 use super::decide::Gating;
 use super::reservations::{Flip, Reservation, Reservations, Sample};
 use super::{Candidate, Gate, Plan, RunKey, RunTable, analyze};
+use crate::looks::Looks;
 
 /// Most seeds of a comparison at one value of a number, unless a gate or a bound needs more.
 const SEEDS_MAX: u64 = 20;
+/// Most seeds that a gate or a bound gets while a flip is narrowed down. Near the flip, no number would decide it.
+const SEEDS_TO_REFINE: u64 = 120;
 /// The number of seeds that tell whether a value changes anything.
 const SEEDS_TO_SCREEN: u64 = 3;
 /// The metrics that are always watched. They also stand for all others if the user selects none.
@@ -75,11 +78,13 @@ struct Prober<'a, 'c> {
     samples: Vec<Sample>,
     /// The gates at the scenario's values, the stated ones first.
     asked: Vec<String>,
+    /// The looks for the gates and the bounds at one value.
+    looks: Looks,
 }
 
 impl Prober<'_, '_> {
     fn plan(&self, values: &[(&Unknown, f64)], seeds: u64) -> Result<Plan, ScenarioError> {
-        with_values(self.plan.with_first_seeds(seeds), values)
+        with_values(Plan { looks: self.looks, ..self.plan.with_first_seeds(seeds) }, values)
     }
 
     fn check_policies(values: &[(&Unknown, f64)], runs: &RunTable) -> Result<(), ScenarioError> {
@@ -199,11 +204,13 @@ pub(super) fn study(
 ) -> Result<Reservations, ScenarioError> {
     let numbers = unknowns(&plan.candidates);
     let asked = usual.found.passages.iter().map(|passage| passage.gate.clone()).collect();
-    let mut prober = Prober { plan, gates, runs, campaign, samples: Vec::new(), asked };
+    let looks = Looks::up_to(plan.looks.seeds_max);
+    let mut prober = Prober { plan, gates, runs, campaign, samples: Vec::new(), asked, looks };
     let mut lines =
         numbers.iter().map(|number| Line::of(number, &mut prober)).collect::<Result<Vec<_>, _>>()?;
     let all_tight: Vec<(&Unknown, f64)> = numbers.iter().map(|number| (number, number.tight)).collect();
     let together = if numbers.len() > 1 { prober.probe(&all_tight)? } else { None };
+    prober.looks = Looks::up_to(looks.seeds_max.min(SEEDS_TO_REFINE));
     let mut questions: BTreeMap<Question, Reservation> = BTreeMap::new();
     for question in usual.questions(!plan.metrics.is_empty()) {
         let is_main = !plan.metrics.is_empty()

@@ -5,6 +5,7 @@ use scenarios::format::error::ScenarioError;
 use scenarios::format::escape::quoted;
 
 use super::goal::Requirement;
+use crate::looks::BOUND_SEEDS_MIN;
 use crate::refuse;
 
 /// Returns the greatest value of a metric whose least is 0. Returns `None` for one without a declared unit.
@@ -34,6 +35,14 @@ pub(crate) fn check(bounds: &[Requirement]) -> Result<(), ScenarioError> {
         if let Some(other) = bounds.iter().find(excludes) {
             return refuse(format!("no run can meet both {} and {}; change one", bound.text, other.text));
         }
+    }
+    Ok(())
+}
+
+/// Checks that shards, which cannot add seeds, have enough for the bounds.
+pub(crate) fn check_shards(bounds: &[Requirement], seeds: u64) -> Result<(), ScenarioError> {
+    if !bounds.is_empty() && seeds < BOUND_SEEDS_MIN {
+        return refuse(format!("shards add no seeds, so a bound requires --seeds {BOUND_SEEDS_MIN} or more"));
     }
     Ok(())
 }

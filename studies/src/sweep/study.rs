@@ -161,6 +161,9 @@ fn plan(request: &Request) -> Result<Plan, ScenarioError> {
     let seeds = request.seeds.clone().unwrap_or(1..default_seeds + 1);
     let plan = Plan::new(&request.scenario, &request.overrides, spec, seeds)?;
     vacuous::check(&plan.requirements)?;
+    if request.shard.is_some() {
+        vacuous::check_shards(&plan.requirements, plan.seeds.end - plan.seeds.start)?;
+    }
     Ok(Plan {
         halving: request.halving,
         confirm: request.confirm,

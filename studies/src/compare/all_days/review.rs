@@ -111,10 +111,9 @@ impl Review {
 
     /// Returns the conclusions as written, and then those of the bad days. The last one is the answer.
     pub fn conclusions(&self) -> Vec<String> {
-        self.as_written(&self.usual().found.conclusions)
-            .chain(self.unknown())
-            .chain(self.of_bad_days())
-            .collect()
+        // The conclusions name an unknown number themselves.
+        let unknown = self.unknown().filter(|_| !matches!(self.doubt, Some(Doubt::Unknowns(_))));
+        self.as_written(&self.usual().found.conclusions).chain(unknown).chain(self.of_bad_days()).collect()
     }
 
     /// Marks sentences about the usual day, if there are others.

@@ -196,6 +196,9 @@ fn check_bounds(
     seeds: u64,
 ) -> Result<(), ScenarioError> {
     vacuous::check(bounds)?;
+    if request.shard.is_some() {
+        vacuous::check_shards(bounds, seeds)?;
+    }
     if let Some(reason) = request.gates.iter().find_map(Gate::vacuity) {
         return refuse(reason);
     }
