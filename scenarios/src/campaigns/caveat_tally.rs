@@ -80,7 +80,6 @@ impl CaveatTally {
     #[must_use]
     pub fn has_idle_setting(&self) -> bool {
         self.entries.iter().any(|entry| match entry.caveat {
-            Caveat::Setting(Warning::LinkBesideTopology) => entry.runs < self.runs,
             Caveat::Setting(Warning::WithoutEffect { .. }) => true,
             _ => false,
         })

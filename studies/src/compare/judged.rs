@@ -5,6 +5,7 @@ use checks::stats::paired::Difference;
 use scenarios::campaigns::Campaign;
 use scenarios::campaigns::caveat_tally::CaveatTally;
 use scenarios::format::error::ScenarioError;
+use scenarios::runner::caveats::Caveat;
 
 use super::answers::Answers;
 use super::gate_result::GateResult;
@@ -13,6 +14,7 @@ use super::reservations::Reservations;
 use super::{Candidate, Comparison, Gate, Metric, Plan, RunTable, analyze, hidden};
 use crate::bad_days::{BadDay, Severity};
 use crate::harm::{Harm, Loss, Pair};
+use crate::looks::Looks;
 use crate::varied::caveats;
 
 /// The families of metrics that can explain a regression: amplified and failed calls, the critical path, and marks.
@@ -35,7 +37,7 @@ pub struct Judged {
     pub found: Comparison,
     pub runs: RunTable,
     pub reservations: Reservations,
-    /// A sentence for each gate that passes although its mean is beyond its bound.
+    /// A sentence for each gate that passes although its runs do not show that.
     pub waivers: Vec<String>,
     /// The comparison in the main metrics, which count for a regression whichever the user selects.
     main: Answers,
@@ -52,7 +54,7 @@ pub struct Regression {
 impl Plan {
     pub(super) fn with_first_seeds(&self, count: u64) -> Plan {
         let seeds = self.seeds.start..self.seeds.end.min(self.seeds.start.saturating_add(count));
-        Plan { seeds, precision: None, ..self.clone() }
+        Plan { seeds, precision: None, looks: Looks::up_to(self.looks.seeds_max), ..self.clone() }
     }
 
     /// Returns the losses of a candidate against a rival in `runs`, proven or not.
@@ -135,6 +137,18 @@ impl Judged {
         self.reservations.qualify(caveats::of_study(&self.plan.candidates, &metrics, &self.runs))
     }
 
+    /// Returns the caveats about the faults that this day adds to those of the `usual` one.
+    pub(super) fn added_faults(&self, usual: &Judged) -> CaveatTally {
+        let written = |candidate: usize| usual.plan.candidates[candidate].loaded.scenario.faults.len();
+        let of_written = self.runs.iter().flat_map(|(key, run, _)| {
+            run.caveats
+                .iter()
+                .flat_map(Caveat::split)
+                .filter_map(move |own| own.of_first_faults(written(key.candidate)))
+        });
+        of_written.fold(self.caveats().of_faults(), |caveats, caveat| caveats.without(&caveat))
+    }
+
     /// Returns the mean share of a candidate's operations that did not succeed.
     #[must_use]
     pub fn error_rate(&self, candidate: usize) -> Option<f64> {
@@ -156,9 +170,9 @@ impl Judged {
 
     /// Replaces the results of the gates, and their sentences.
     pub(super) fn set_gates(&mut self, results: Vec<GateResult>) {
-        let Comparison { conclusions, passages, labels, .. } = &mut self.found;
+        let Comparison { conclusions, passages, .. } = &mut self.found;
         conclusions.truncate(conclusions.len() - passages.len());
-        conclusions.extend(results.iter().map(|result| self.reservations.of_gate(result, labels)));
+        conclusions.extend(results.iter().map(GateResult::summary));
         *passages = results;
     }
 

@@ -123,6 +123,18 @@ impl Reservations {
         if self.are_tried() { caveats.without_assumptions() } else { caveats }
     }
 
+    /// Returns whether a run within the ranges has ended early.
+    pub(super) fn are_incomplete(&self) -> bool {
+        self.samples.iter().any(|sample| sample.runs.panics().chain(sample.runs.limited()).next().is_some())
+    }
+
+    /// Returns the numbers for whose sake a question of the user has no recommendation.
+    pub(super) fn withholding(&self) -> Vec<String> {
+        let is_open =
+            |own: &&Reservation| own.is_main && own.choice().is_some_and(|choice| choice.is_empty());
+        self.numbers_of(self.questions.values().filter(is_open).flat_map(Reservation::flips_of_named))
+    }
+
     fn main_flips(&self) -> impl Iterator<Item = (&Question, &Flip)> {
         let main = self.questions.iter().filter(|(_, reservation)| reservation.is_main);
         main.flat_map(|(question, reservation)| reservation.flips.iter().map(move |flip| (question, flip)))
@@ -252,8 +264,13 @@ impl Reservations {
             }
         }
         for passage in &mut found.passages {
-            found.conclusions.push(self.of_gate(passage, &found.labels));
-            passage.passes &= self.failing(passage, &found.labels).is_empty();
+            let numbers = self.failing(passage, &found.labels).join(", ");
+            if !numbers.is_empty() {
+                passage.cast_doubt(&format!(
+                    "it does not pass at some values of the unknown {numbers}; measure that, and give it with --set"
+                ));
+            }
+            found.conclusions.push(passage.summary());
         }
     }
 
@@ -262,18 +279,6 @@ impl Reservations {
         let flips =
             self.questions.get(&Question::Gate(passage.gate.clone())).into_iter().flat_map(|own| &own.flips);
         self.numbers_of(flips.filter(|flip| labels[flip.candidate] == passage.candidate))
-    }
-
-    /// Returns the sentence about a gate.
-    #[must_use]
-    pub fn of_gate(&self, passage: &GateResult, labels: &[String]) -> String {
-        match self.failing(passage, labels).join(", ").as_str() {
-            "" => passage.summary(),
-            numbers => format!(
-                "gate {}: {} FAILS at some values of the unknown {numbers}",
-                passage.gate, passage.candidate
-            ),
-        }
     }
 
     pub(super) fn entries(&self, found: &Comparison) -> Vec<RangeEntry> {

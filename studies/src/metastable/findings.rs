@@ -4,15 +4,19 @@ use scenarios::campaigns::caveat_tally::CaveatTally;
 use scenarios::campaigns::{Campaign, RunTable};
 use scenarios::format::error::ScenarioError;
 use scenarios::format::validated::ValidScenario;
+use scenarios::runner::caveats::Caveat;
 
 use super::setup::Setup;
-use super::{Probe, Search, StabilityMap};
+use super::{Probe, Region, Search, StabilityMap};
+use crate::findings::doubts::Doubt;
 use crate::findings::failed_checks::FailedChecks;
 
 pub struct Findings {
     pub setup: Setup,
     pub map: StabilityMap,
     pub caveats: CaveatTally,
+    /// The reason why a load may be less stable than it seems.
+    pub doubt: Option<Doubt>,
     pub(super) checks: FailedChecks,
 }
 
@@ -37,11 +41,23 @@ impl Setup {
 }
 
 impl Findings {
+    /// Returns whether the search ran to its end, and found the region of every load.
+    #[must_use]
+    pub fn is_as_expected(&self) -> bool {
+        !self.map.stopped
+            && self.doubt.is_none()
+            && self.map.regions.iter().all(|(_, region)| *region != Region::Unknown)
+    }
+
     fn new(setup: Setup, mut map: StabilityMap, trials: &Trials) -> Findings {
         let labels: Vec<String> = trials.probes.iter().map(|probe| probe.settings.join(" ")).collect();
+        // The search judges a metric, and it removes the trigger itself.
         let caveats = trials.runs.caveats(|probe| Some(labels.get(probe)?));
-        let checks = FailedChecks::of(labels, &trials.runs);
+        let caveats = caveats.without(&Caveat::NoCheck).without(&Caveat::NothingToRecoverFrom);
+        let checks = FailedChecks::of(labels, &trials.runs).without_undecided();
         map.conclusions.extend(checks.sentences("trials"));
-        Findings { setup, map, caveats, checks }
+        let doubt = Doubt::of_assumptions(&trials.runs);
+        map.conclusions.splice(..0, doubt.as_ref().map(Doubt::sentence));
+        Findings { setup, map, caveats, doubt, checks }
     }
 }

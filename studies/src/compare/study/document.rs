@@ -17,6 +17,7 @@ use crate::document::{SCHEMA, SeedSpan, SummaryEntry};
 use crate::findings::curves::CurveEntry;
 use crate::findings::failed_checks::FailedCheckEntry;
 use crate::findings::saved_run::SavedRunEntry;
+use crate::looks::Decision;
 use crate::options::metric::direction_name;
 
 #[derive(Clone, Debug, Serialize)]
@@ -24,6 +25,9 @@ pub struct Document {
     /// The comparison as written. Its conclusions cover all days.
     #[serde(flatten)]
     pub usual: DayEntry,
+    /// The reason why the answer is unknown.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub doubt: Option<String>,
     pub curves: Vec<CurveEntry>,
     pub failed_checks: Vec<FailedCheckEntry>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -116,7 +120,10 @@ pub struct BoundEntry {
 pub struct GateEntry {
     pub gate: String,
     pub candidate: String,
+    /// `pass`, `fail` or `unknown`.
+    pub verdict: &'static str,
     pub passes: bool,
+    /// Whether the gate is decided.
     pub sure: bool,
     pub difference: Option<f64>,
     pub relative: Option<f64>,
@@ -159,6 +166,7 @@ impl Findings {
         });
         Document {
             usual: DayEntry { conclusions: review.conclusions(), ..day(review.usual()) },
+            doubt: review.doubt.as_ref().map(ToString::to_string),
             curves: self.curves.all.iter().map(CurveEntry::of).collect(),
             failed_checks: self.checks.entries(),
             saved_run,
@@ -255,8 +263,9 @@ fn gate(result: &GateResult) -> GateEntry {
     GateEntry {
         gate: result.gate.clone(),
         candidate: result.candidate.clone(),
-        passes: result.passes,
-        sure: result.is_sure,
+        verdict: result.decision.name(),
+        passes: result.passes(),
+        sure: result.decision != Decision::Undecided,
         difference: mean,
         relative: mean.filter(|_| baseline != 0.0).map(|mean| mean / baseline),
         ci95: (difference.worlds > 1).then_some(difference.ci95),
