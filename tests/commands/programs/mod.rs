@@ -132,6 +132,7 @@ fn a_seed_repeats_and_a_kill_loses_the_memory() {
         ["7", "7", "8"].map(|seed| json(&project.test(&format!("--json --seed {seed}"))));
     assert_eq!((&first["verdict"], &first["reproducible"]), (&json!("pass"), &json!(true)));
     assert_eq!(first, again);
+    assert!(first["metrics"]["operations"].is_number() && first["metrics"]["throughput_per_s"].is_null());
     assert_ne!(first["fingerprint"], other["fingerprint"]);
 
     let killed = project.test("--nemesis kill --nemesis-interval 0.3 --rate 20 --seeds 3");
