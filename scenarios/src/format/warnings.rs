@@ -9,9 +9,6 @@ use sim_core::{LinkConfig, Ratio, Target};
 use crate::format::schema::{NetworkSpec, Scenario};
 use crate::format::unsupported_calls::unsupported;
 
-pub(crate) const BOOTS_AT_ONCE: &str =
-    "this model boots at once after a Restart; Crash(KeepAll) keeps a node down";
-
 /// A doubt about a scenario's settings. `setting` is a path.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "problem", rename_all = "snake_case")]
