@@ -76,15 +76,6 @@ impl CaveatTally {
         self
     }
 
-    /// Returns whether the candidates differ in a setting that has no effect.
-    #[must_use]
-    pub fn has_idle_setting(&self) -> bool {
-        self.entries.iter().any(|entry| match entry.caveat {
-            Caveat::Setting(Warning::WithoutEffect { .. }) => true,
-            _ => false,
-        })
-    }
-
     /// Drops the caveats that a hunt's own faults and settings cause, unless most runs have them.
     #[must_use]
     pub fn without_chaos(mut self) -> CaveatTally {
