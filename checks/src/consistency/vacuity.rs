@@ -125,10 +125,18 @@ pub fn session_vacuity(history: &History, guarantee: Guarantee) -> Option<&'stat
         }
     }
     Some(match guarantee {
-        Guarantee::ReadYourWrites => "no session read a key after writing it",
-        Guarantee::MonotonicReads => "no session read a written key twice",
-        Guarantee::MonotonicWrites => "no session wrote twice, or no written key was read",
-        Guarantee::WritesFollowReads => "no session wrote after it had read a written key",
+        Guarantee::ReadYourWrites => {
+            "no session read a key after writing it; mix reads and writes on fewer keys"
+        }
+        Guarantee::MonotonicReads => {
+            "no session read a written key twice; mix reads and writes on fewer keys"
+        }
+        Guarantee::MonotonicWrites => {
+            "no session wrote twice, or no written key was read; mix reads and writes on fewer keys"
+        }
+        Guarantee::WritesFollowReads => {
+            "no session wrote after it had read a written key; mix reads and writes on fewer keys"
+        }
     })
 }
 
@@ -146,7 +154,7 @@ pub fn freshness_vacuity(history: &History) -> Option<&'static str> {
         let mut steps = log.steps(i);
         steps.any(|(key, step)| matches!(step, MicroOp::Read(..)) && written[key as usize] < txn.invoked)
     });
-    (!late).then_some("no read began after a completed write of its key")
+    (!late).then_some("no read began after a completed write of its key; mix reads and writes on fewer keys")
 }
 
 #[cfg(test)]

@@ -137,10 +137,8 @@ impl Field {
     #[cold]
     fn from_alias(name: &[u8]) -> Option<Field> {
         const CLIENTS: [&str; 7] = ["client", "client_id", "clientId", "thread", "worker", "session", "pid"];
-        const OBJECTS: [&str; 12] = [
-            "k", "object", "obj", "register", "reg", "variable", "var", "resource", "row", "key_id", "keyId",
-            "key_name",
-        ];
+        const OBJECTS: [&str; 10] =
+            ["k", "object", "obj", "register", "reg", "variable", "var", "key_id", "keyId", "key_name"];
         let among = |names: &[&'static str]| {
             names.iter().copied().find(|alias| alias.as_bytes().eq_ignore_ascii_case(name))
         };

@@ -4,6 +4,7 @@ use sim_core::records::Record;
 use sim_core::types::number::{counted, percent_trimmed, trimmed, whole};
 use sim_core::{Entry, SimDuration, Time};
 
+use crate::consistency::weak::reported_losses::{is_incomplete, stored};
 use crate::metric::availability::in_flight::InFlight;
 use crate::metric::unfinished::Outlook;
 use crate::metric::{Metrics, Phases, downtime, resolution, unreached_share};
@@ -38,17 +39,17 @@ pub fn share(record: &Record, from: SimDuration, until: SimDuration, bounds: (f6
 /// Keeps the verdict on a number only if unfinished work cannot change it. `min` is the number that was judged, and
 /// `max` its upper bound.
 #[must_use]
-pub fn throughout(
-    judged: DetailedVerdict,
-    (min, max): (f64, f64),
-    (lower, upper): (f64, f64),
-) -> DetailedVerdict {
-    let may_change = match judged.0 {
+pub fn throughout(judged: DetailedVerdict, values: (f64, f64), bounds: (f64, f64)) -> DetailedVerdict {
+    if may_change(&judged.0, values, bounds) { depends_on_unfinished(&judged.1) } else { judged }
+}
+
+/// Returns whether the verdict on `min` could differ for a number up to `max`.
+fn may_change(verdict: &Verdict, (min, max): (f64, f64), (lower, upper): (f64, f64)) -> bool {
+    match verdict {
         Verdict::Pass => max > upper,
         Verdict::Fail(_) => min < lower && max >= lower,
         Verdict::Unknown(_) => false,
-    };
-    if may_change { depends_on_unfinished(&judged.1) } else { judged }
+    }
 }
 
 /// Checks that a metric is within `bounds`.
@@ -71,6 +72,16 @@ pub fn metric_of_run(
     bounds: (f64, f64),
 ) -> DetailedVerdict {
     let (verdict, mut line) = metric(metrics, name, bounds);
+    if name.starts_with("lost_writes")
+        && metrics
+            .get(name)
+            .is_some_and(|lost| *lost > 0.0 && may_change(&verdict, (*lost, f64::INFINITY), bounds))
+        && (stored(record).is_none() || is_incomplete(record))
+    {
+        return unknown(format!(
+            "{line}, but the count is a sample, and more writes may be lost. Use a bound of 0"
+        ));
+    }
     let unreached = unreached_share(name, &|name| metrics.get(name).copied());
     if let Some(share) = unreached.filter(|share| *share > 0.0 && metrics.contains_key(name)) {
         line += &format!("; {} of the nodes never heard", percent_trimmed(share, 2));

@@ -1,6 +1,6 @@
 //! The evidence that each model needs for a pass.
 
-use sim_core::{Answer, Call, Entry, History, MicroOp, Outcome, Value};
+use sim_core::{Answer, Call, Entry, History, Key, MicroOp, Outcome, Value};
 
 use super::dispatch::{CheckTarget, Level};
 use super::maelstrom::Checker;
@@ -8,6 +8,8 @@ use super::workload::{Bounds, Workload};
 use crate::consistency::linearizability::Model;
 use crate::consistency::vacuity::{freshness_vacuity, linearizability_vacuity, session_vacuity};
 use crate::histories::key_names::NamedHistory;
+use crate::histories::{Doubt, ParsedHistory};
+use crate::intern::Table;
 
 /// Returns why no checker should run, because the history has no results.
 pub(super) fn without_results(subject: &CheckTarget, history: &History) -> Option<&'static str> {
@@ -61,9 +63,48 @@ pub(super) fn of_changes(subject: &CheckTarget, history: &History, initial: &Val
         && acquirers.next().is_some_and(|first| acquirers.all(|other| other == first))
     {
         Some("only one process asked for the lock; add another")
+    } else if matches!(subject, CheckTarget::SetFull(_)) && is_mostly_unread(history) {
+        Some("no successful read followed most of the acknowledged adds; add a final read")
     } else {
         None
     }
+}
+
+/// Returns whether most acknowledged additions ended after the last successful read of their set began.
+fn is_mostly_unread(history: &History) -> bool {
+    let successes = || history.entries.iter().filter(|entry| entry.is_ok());
+    let mut last_reads: Table<Option<Key>, u64> = Table::default();
+    for read in successes().filter(|entry| entry.operation.call == Call::Read) {
+        let last = last_reads.entry(read.operation.key).or_default();
+        *last = read.invoked_index.max(*last);
+    }
+    let adds = || successes().filter(|entry| !entry.operation.call.is_read_only());
+    let unread = adds()
+        .filter(|add| last_reads.get(&add.operation.key).is_none_or(|last| *last < add.completed_index))
+        .count();
+    2 * unread > adds().count()
+}
+
+/// Returns the evidence that a pass of linearizable registers lacks if another tool logged all invocations first.
+pub(super) fn of_real_time(subject: &CheckTarget, foreign: &ParsedHistory) -> Option<&'static str> {
+    /// Fewer operations often overlap by design, as in the examples of papers.
+    const OPERATIONS_MIN: usize = 4;
+    let CheckTarget::Objects(Model::Register | Model::KeyValue, levels) = subject else { return None };
+    let entries = &foreign.history.entries;
+    // Operations without an invocation all overlap, and have a rule of their own.
+    let lacks_invocations =
+        foreign.doubts.iter().any(|doubt| matches!(doubt, Doubt::MissingInvocations { .. }));
+    if foreign.ours
+        || lacks_invocations
+        || entries.len() < OPERATIONS_MIN
+        || !levels.contains(&Level::Linearizable)
+    {
+        return None;
+    }
+    let last_invoked = entries.iter().map(|entry| entry.invoked_index).max()?;
+    entries.iter().all(|entry| !entry.is_ok() || last_invoked < entry.completed_index).then_some(
+        "all operations overlap, so no read began after a write had completed; log each event when it happens",
+    )
 }
 
 /// Returns the evidence that a pass of `level` lacks.
@@ -92,7 +133,15 @@ pub(super) fn of_workload(
     match workload {
         Workload::CounterBounds | Workload::LongFork | Workload::WriteSkew => named.order_vacuity(),
         Workload::Staleness => freshness_vacuity(named.history),
-        Workload::Bank if is_idle(named.history) => Some("no money moved; add transfers to the workload"),
+        Workload::Bank if is_idle(named.history) => {
+            let has_transfers =
+                named.history.entries.iter().any(|entry| !entry.operation.call.is_read_only());
+            Some(if has_transfers {
+                "no money moved; find out why no transfer succeeds"
+            } else {
+                "no money moved; add transfers to the workload"
+            })
+        }
         Workload::Bank if bounds.total.is_none() => {
             let reads =
                 |entry: &&Entry| entry.is_ok() && !matches!(entry.operation.call, Call::Invoke { .. });
@@ -108,11 +157,11 @@ pub(super) fn of_workload(
     }
 }
 
-/// Returns whether a history has no update that may have taken effect, and all its reads have the same result.
+/// Returns whether a history has no successful update, and all its reads have the same result.
 fn is_idle(history: &History) -> bool {
-    let others: Vec<&Entry> = history.entries.iter().filter(|entry| !entry.is_failed()).collect();
-    let mut results = others.iter().filter(|entry| entry.is_ok()).map(|entry| &entry.outcome);
-    others.iter().all(|entry| entry.operation.call.is_read_only())
+    let successes = || history.entries.iter().filter(|entry| entry.is_ok());
+    let mut results = successes().map(|entry| &entry.outcome);
+    successes().all(|entry| entry.operation.call.is_read_only())
         && results.next().is_some_and(|first| results.all(|other| other == first))
 }
 

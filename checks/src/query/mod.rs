@@ -202,8 +202,11 @@ impl Query {
     #[must_use]
     pub fn ask<'a>(&self, foreign: &'a ParsedHistory) -> PendingResult<'a> {
         let mut pending = self.judge(foreign);
-        let unchanged = || evidence::of_changes(&self.subject, &foreign.history, &pending.options.initial);
-        let missing = (pending.word() == "pass").then(unchanged).flatten().map(nothing_to_check);
+        let lacking = || {
+            evidence::of_changes(&self.subject, &foreign.history, &pending.options.initial)
+                .or_else(|| evidence::of_real_time(&self.subject, foreign))
+        };
+        let missing = (pending.word() == "pass").then(lacking).flatten().map(nothing_to_check);
         if let Some(reason) = missing.or_else(|| doubts::objection(self, foreign, pending.word())) {
             pending.inner = Inner::Done(Box::new(QueryResult::from(Verdict::Unknown(reason))));
         }

@@ -36,6 +36,80 @@ fn the_initial_value_is_the_formats_or_the_askers() {
     assert_eq!(ask(text, &QueryArgs { initial, ..words }), "pass");
 }
 
+/// Checks a sequential history. Each operation has a function, an argument, a type of completion and a result.
+fn ask_in_turn(model: &str, operations: &[[&str; 4]]) -> String {
+    let events = operations.iter().flat_map(|[function, argument, end, result]| {
+        [("invoke", *argument), (*end, *result)]
+            .map(|(kind, value)| format!("{{:process 0 :type :{kind} :f :{function} :value {value}}}\n"))
+    });
+    ask(&events.collect::<String>(), &QueryArgs { model, ..QueryArgs::default() })
+}
+
+#[test]
+fn contains_may_return_a_number_or_nil() {
+    for (result, expected) in [("1", "pass"), ("0", "fail"), ("nil", "fail")] {
+        let operations =
+            [["insert", "7", "ok", "7"], ["contains", "7", "ok", "true"], ["contains", "7", "ok", result]];
+        assert_eq!(ask_in_turn("set", &operations), expected, "{result}");
+    }
+    let text = "{:process 0 :type :invoke :f :contains :value 7}{:process 0 :type :ok :f :contains :value 7}";
+    assert!(read_bytes("test", text.as_bytes(), &ReadOptions::default()).is_err());
+}
+
+#[test]
+fn a_bank_needs_a_transfer_that_took_effect() {
+    let transfer = "{:from 0 :to 1 :amount 1}";
+    for (last, expected) in [("{0 5, 1 5}", "unknown"), ("{0 4, 1 6}", "pass")] {
+        let operations = [
+            ["read", "nil", "ok", "{0 5, 1 5}"],
+            ["transfer", transfer, "info", transfer],
+            ["read", "nil", "ok", last],
+        ];
+        assert_eq!(ask_in_turn("bank", &operations), expected, "{last}");
+    }
+}
+
+#[test]
+fn a_transaction_without_its_steps_has_unknown_reads() {
+    for (model, write, read) in
+        [("rw-register", "[[:w :x 1]]", "[[:r :x 1]]"), ("list-append", "[[:append :x 1]]", "[[:r :x [1]]]")]
+    {
+        let operations = [
+            ["txn", write, "ok", "nil"],
+            ["txn", "[[:r :x nil]]", "ok", read],
+            ["txn", "[[:r :x nil]]", "ok", "nil"],
+        ];
+        assert_eq!(ask_in_turn(model, &operations), "pass", "{model}");
+    }
+}
+
+#[test]
+fn a_row_or_a_resource_is_no_key() {
+    for field in ["row", "resource"] {
+        let text = format!(
+            "{{:process 0 :type :invoke :f :write :value 1 :{field} 1}}
+            {{:process 0 :type :ok :f :write :value 1 :{field} 2}}
+            {{:process 0 :type :invoke :f :read :value nil :{field} 3}}
+            {{:process 0 :type :ok :f :read :value 1 :{field} 4}}"
+        );
+        assert_eq!(ask(&text, &QueryArgs { model: "register", ..QueryArgs::default() }), "pass", "{field}");
+    }
+}
+
+#[test]
+fn a_set_needs_a_read_after_most_adds() {
+    for (end, expected) in [("info", "unknown"), ("ok", "pass")] {
+        let operations = [
+            ["add", "1", "ok", "1"],
+            ["read", "nil", "ok", "[1]"],
+            ["add", "2", "ok", "2"],
+            ["add", "3", "ok", "3"],
+            ["read", "nil", end, "[1 2 3]"],
+        ];
+        assert_eq!(ask_in_turn("set-full", &operations), expected, "{end}");
+    }
+}
+
 #[test]
 fn transactions_go_to_their_checker() {
     let text = "{:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [1]]]}

@@ -68,7 +68,9 @@ fn judge(history: NamedHistory<'_>, settle: SimDuration) -> Verdict {
         }
     }
     match compared {
-        0 => Verdict::Unknown(nothing_to_check("no written key was read twice after its writes had settled")),
+        0 => Verdict::Unknown(nothing_to_check(
+            "no written key was read twice after its writes had settled; keep reading for longer after the last write, or shorten the deadline",
+        )),
         _ => Verdict::Pass,
     }
 }

@@ -134,7 +134,7 @@ fn judge(history: NamedHistory<'_>, settle: SimDuration, initial: &Value) -> Ver
             Verdict::Unknown(nothing_to_check("no write of a register and no change of a set succeeded"))
         }
         false => Verdict::Unknown(nothing_to_check(&format!(
-            "no read began {settle} after the last write of its key"
+            "no read began {settle} after the last write of its key; keep reading for longer, or shorten the deadline"
         ))),
     }
 }

@@ -33,7 +33,9 @@ fn judge(history: NamedHistory<'_>, settle: SimDuration, initial: &Value) -> Ver
         Err(verdict) => return verdict,
     };
     if !known.writes.iter().any(|write| late[write.key as usize].last.is_some()) {
-        let reason = nothing_to_check("no key was read after its writes had settled");
+        let reason = nothing_to_check(
+            "no key was read after its writes had settled; keep reading for longer after the last write, or shorten the deadline",
+        );
         return Verdict::Unknown(reason);
     }
     let covered = known.closure(late.iter().flat_map(|reads| &reads.saw).chain(&known.deletes).copied());

@@ -74,7 +74,7 @@ fn judge_named(named: NamedHistory<'_>, settle: SimDuration, clients: Option<u32
         return Verdict::Pass;
     }
     Verdict::Unknown(nothing_to_check(&format!(
-        "no log with acknowledged records was read {settle} after its last append"
+        "no log with acknowledged records was read {settle} after its last append; keep reading for longer, or shorten the deadline"
     )))
 }
 

@@ -43,6 +43,9 @@ pub(crate) fn apply_completion(
             Outcome::Ok(Answer::Value(Value::Bool(false)))
         }
         Kind::Fail => Outcome::Failed(reason),
+        Kind::Ok if !dialect.is_native && matches!(entry.operation.call, Call::Contains(_)) => {
+            membership(event, dialect)?
+        }
         Kind::Ok => ok_outcome(entry, event, dialect),
     };
     if !matches!(entry.outcome, Outcome::Unknown(_)) {
@@ -59,7 +62,7 @@ pub(crate) fn lacks_result(call: &Call, event: &Event) -> bool {
     event.payload == Payload::Absent
         && event.kind == Some(Kind::Ok)
         && event.answer.is_none()
-        && matches!(call, Call::Read | Call::Dequeue | Call::Pop)
+        && matches!(call, Call::Read | Call::Contains(_) | Call::Dequeue | Call::Pop)
 }
 
 /// Interprets `:fail` in Porcupine's etcd logs. A compare-and-set without an error saw a different value. Timeouts and
@@ -71,6 +74,34 @@ fn etcd_failure(call: &Call, reason: Reason, has_error: bool) -> Outcome {
         Call::Read => Outcome::Unknown(reason),
         _ => Outcome::Failed(reason),
     }
+}
+
+/// Returns the outcome of a successful `contains`. Some programs write 1 for true, and 0 or nil for false.
+fn membership(event: &mut Event, dialect: Dialect) -> Result<Outcome, String> {
+    if let Some(answer) = event.answer.take() {
+        return Ok(Outcome::Ok(Answer::Value(answer.into_value())));
+    }
+    let is_unknown =
+        dialect.nil_is_anything || dialect.missing_is_anything && event.payload == Payload::Absent;
+    let reported = std::mem::take(&mut event.payload).into_datum().map_or(Value::Nil, Datum::into_value);
+    let is_member = match reported {
+        Value::Nil if is_unknown => return Ok(Outcome::Unknown(Reason::Unstated)),
+        Value::Nil | Value::Int(0) | Value::Bool(false) => false,
+        Value::Int(1) | Value::Bool(true) => true,
+        other => return Err(format!("`contains` returned {other}; write true or false as its value")),
+    };
+    Ok(Outcome::Ok(Answer::Value(Value::Bool(is_member))))
+}
+
+/// Returns the outcome of a successful transaction that does not repeat its steps. It has made its writes. Its reads have
+/// unknown results, so they are removed: the checkers of transactions would take them for reads of empty keys.
+fn without_reads(steps: &mut Vec<MicroOp>) -> Outcome {
+    let is_read = |step: &MicroOp| matches!(step, MicroOp::Read(..));
+    if !steps.is_empty() && steps.iter().all(is_read) {
+        return Outcome::Unknown(Reason::Unstated);
+    }
+    steps.retain(|step| !is_read(step));
+    Outcome::Ok(Answer::Txn(steps.clone()))
 }
 
 #[inline]
@@ -98,9 +129,8 @@ fn ok_outcome(entry: &mut Entry, event: &mut Event, dialect: Dialect) -> Outcome
             }
             return Outcome::Ok(Answer::Txn(steps));
         }
-        // A transaction that does not repeat its steps has made its writes, and its reads have unknown results.
         Payload::Absent | Payload::Plain(Datum::Nil) if let Call::Txn(steps) = call => {
-            return Outcome::Ok(Answer::Txn(steps.clone()));
+            return without_reads(steps);
         }
         Payload::Absent | Payload::Plain(Datum::Nil) => Value::Nil,
         reported => {
@@ -118,9 +148,6 @@ fn ok_outcome(entry: &mut Entry, event: &mut Event, dialect: Dialect) -> Outcome
         return Outcome::Ok(Answer::Txn(Vec::new()));
     }
     if dialect.nil_is_anything && reported == Value::Nil && *call == Call::Read {
-        return Outcome::Unknown(Reason::Unstated);
-    }
-    if !dialect.is_native && matches!(call, Call::Contains(_)) && !matches!(reported, Value::Bool(_)) {
         return Outcome::Unknown(Reason::Unstated);
     }
     Outcome::Ok(Answer::Value(calls::answer(call, reported)))

@@ -74,13 +74,15 @@ impl Protocol for Redis {
 fn has_no_effect(commands: &[String], replies: &[OwnedFrame]) -> bool {
     let mut is_queueing = false;
     for (command, reply) in commands.iter().zip(replies) {
+        if matches!(command.as_str(), "EXEC" | "DISCARD") {
+            is_queueing = false;
+        }
         match (command.as_str(), reply) {
             ("MULTI", OwnedFrame::SimpleString(_)) => is_queueing = true,
             // A watched key has changed if `EXEC` returns null.
-            ("EXEC", OwnedFrame::Null) | ("DISCARD", _) => is_queueing = false,
-            ("EXEC", OwnedFrame::Error(text)) if code(text) == "EXECABORT" => is_queueing = false,
-            ("WATCH" | "UNWATCH", _) => {}
-            (name, _) if is_queueing && name != "EXEC" => {}
+            ("EXEC", OwnedFrame::Null) | ("DISCARD" | "WATCH" | "UNWATCH", _) => {}
+            ("EXEC", OwnedFrame::Error(text)) if code(text) == "EXECABORT" => {}
+            _ if is_queueing => {}
             // A script may have written before it met such an error, and the message then names the script.
             (_, OwnedFrame::Error(text)) if !text.contains("script") && REFUSALS.contains(&code(text)) => {}
             _ => return false,
@@ -133,6 +135,7 @@ mod tests {
         let twice = format!("+OK\r\n+QUEUED\r\n*1\r\n+OK\r\n{aborted}");
         assert!(!is_definite("MULTI\nSET a 1\nEXEC\nWATCH a\nMULTI\nSTE a 1\nEXEC", &twice));
         assert!(!is_definite("MULTI\nSET a 1\nEXEC", "-LOADING\r\n+OK\r\n-ERR EXEC without MULTI\r\n"));
+        assert!(!is_definite("MULTI\nEXEC\nSET a 1", "+OK\r\n-LOADING\r\n+OK\r\n"));
         assert!(!is_definite("SET a 1", "-ERR something\r\n"));
     }
 }
