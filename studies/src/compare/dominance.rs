@@ -163,7 +163,7 @@ impl Comparison {
         Some(match smallest.as_slice() {
             [] => "no candidate passes the scenario's own checks in every run".to_string(),
             labels => format!(
-                "the {} candidate that passes the scenario's own checks in all {} runs: {}",
+                "the {} candidate that fails none of the scenario's own checks in {} runs: {}",
                 self.smallest_word(),
                 self.seeds.len(),
                 labels.join(" or ")

@@ -183,7 +183,9 @@ impl Gate {
     fn gains(&self, found: &Comparison, runs: &RunTable, pair: [usize; 2]) -> u64 {
         let is_gain = |&&seed: &&u64| {
             let [own, base] = pair.map(|candidate| runs.value(RunKey { seed, candidate }, AVAILABILITY));
-            matches!(self.values(runs, pair, seed), [Some(_), None]) && own > base
+            let is_whole =
+                runs.get(RunKey { seed, candidate: pair[1] }).is_some_and(|run| run.limit.is_none());
+            is_whole && matches!(self.values(runs, pair, seed), [Some(_), None]) && own > base
         };
         found.seeds.iter().filter(is_gain).count() as u64
     }
@@ -219,9 +221,11 @@ impl Gate {
         let is_beyond_chance = lacks == found.seeds.len() as u64 || sign_test(lacks, of_baseline) < LEVEL;
         let lacks_more =
             lacks > of_baseline && is_beyond_chance || lacks > 0 && runs.policy_error().is_some();
+        // The baseline's undone work does not make the candidate's values any more reliable.
+        let is_flattered = || lacks > self.lacks(found, runs, pair, false);
         let decision = match by_interval {
             _ if lacks_more => Decision::Fails,
-            Decision::Passes if lacks > 0 => Decision::Undecided,
+            Decision::Passes if lacks > of_baseline || is_flattered() => Decision::Undecided,
             decision => decision,
         };
         let ci95 = if values == base && self.relative { 0.0 } else { ci95 };
@@ -236,7 +240,7 @@ impl Gate {
             difference: Difference { ci95, ..Difference::of(&values, &base) },
             baseline,
         };
-        let is_cut = runs.limited().any(|(key, _)| key.candidate == candidate);
+        let is_cut = runs.limited().any(|(key, _)| pair.contains(&key.candidate));
         if decision != Decision::Fails && (found.stopped || is_cut) {
             let stopped = "the comparison was stopped; run the command again";
             result.decision = Decision::Undecided;

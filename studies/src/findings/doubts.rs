@@ -1,6 +1,6 @@
 //! The doubts that could reverse the answer of a study. Each makes it unknown, and says what would settle it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use scenarios::campaigns::caveat_tally::CaveatTally;
@@ -27,6 +27,8 @@ pub enum Doubt {
     CutShort,
     /// All candidates have the same runs.
     NoEffect,
+    /// Every load is too high even without the trigger.
+    Overloaded,
     /// The answer may depend on these unknown numbers.
     Unknowns(Vec<String>),
 }
@@ -36,6 +38,24 @@ pub enum Doubt {
 pub(crate) struct Evidence<'a> {
     pub(crate) candidates: &'a [Candidate],
     pub(crate) runs: &'a RunTable,
+}
+
+/// Returns the caveats to print beside an answer. Without a doubt, a lack of evidence is no caveat if at least half of each
+/// candidate's runs have enough.
+pub(crate) fn other_caveats(caveats: CaveatTally, doubt: Option<&Doubt>, runs: &RunTable) -> CaveatTally {
+    if let Some(doubt) = doubt {
+        return doubt.beside(caveats);
+    }
+    let mut surpluses: BTreeMap<usize, i64> = BTreeMap::new();
+    for (key, run, _) in runs.iter() {
+        *surpluses.entry(key.candidate).or_default() +=
+            if run.caveats.iter().any(Caveat::is_doubt) { -1 } else { 1 };
+    }
+    if surpluses.values().any(|surplus| *surplus < 0) {
+        return caveats;
+    }
+    let doubts = runs.iter().flat_map(|(_, run, _)| &run.caveats).filter(|caveat| caveat.is_doubt());
+    doubts.flat_map(Caveat::split).fold(caveats, |caveats, caveat| caveats.without(&caveat))
 }
 
 impl Evidence<'_> {
@@ -140,6 +160,9 @@ impl fmt::Display for Doubt {
             Doubt::NoEffect => f.write_str(
                 "all candidates have the same runs; add a load or a fault under which their difference matters",
             ),
+            Doubt::Overloaded => {
+                f.write_str("every load is overloaded, so no trigger was tested; lower the load with --load")
+            }
             Doubt::Unknowns(numbers) => {
                 write!(f, "it may depend on the unknown {}; measure that, and give it with --set", numbers.join(", "))
             }

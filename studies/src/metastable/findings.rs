@@ -7,7 +7,7 @@ use scenarios::format::validated::ValidScenario;
 use scenarios::runner::caveats::Caveat;
 
 use super::setup::Setup;
-use super::{Probe, Region, Search, StabilityMap};
+use super::{Probe, Region, Search, StabilityMap, Threshold};
 use crate::findings::doubts::Doubt;
 use crate::findings::failed_checks::FailedChecks;
 
@@ -56,7 +56,10 @@ impl Findings {
         let caveats = caveats.without(&Caveat::NoCheck).without(&Caveat::NothingToRecoverFrom);
         let checks = FailedChecks::of(labels, &trials.runs).without_undecided();
         map.conclusions.extend(checks.sentences("trials"));
-        let doubt = Doubt::of_assumptions(&trials.runs);
+        let is_overloaded = !map.columns.is_empty()
+            && map.columns.iter().all(|column| column.threshold == Threshold::Overloaded);
+        let doubt =
+            is_overloaded.then_some(Doubt::Overloaded).or_else(|| Doubt::of_assumptions(&trials.runs));
         map.conclusions.splice(..0, doubt.as_ref().map(Doubt::sentence));
         Findings { setup, map, caveats, doubt, checks }
     }

@@ -4,6 +4,8 @@
 use std::ops::Range as Seeds;
 
 use checks::metric::declaration::Kind;
+use checks::metric::descriptor::Better;
+use checks::metric::direction::better;
 use checks::metric::kind;
 use scenarios::campaigns::RunSummary;
 use scenarios::format::error::ScenarioError;
@@ -134,6 +136,7 @@ impl Setup {
             None => default_recovery(&base)?,
         };
         vacuous::check(std::slice::from_ref(&recovered))?;
+        check_direction(&recovered)?;
         wanted.size.iter().chain(&wanted.load).try_for_each(require_numeric)?;
         let load = wanted.load.or_else(|| default_load(&base));
         let size_range = wanted.size.as_ref().and_then(|parameter| match &parameter.values {
@@ -189,6 +192,19 @@ impl Setup {
         }
         Ok(f64::from(stuck) / runs.len().max(1) as f64)
     }
+}
+
+/// Rejects a condition under which a collapse counts as a recovery.
+fn check_direction(recovered: &Requirement) -> Result<(), ScenarioError> {
+    let Requirement { metric, below, text, .. } = recovered;
+    let (way, instead) = match better(metric) {
+        Better::More if *below => ("more", text.replace('<', ">")),
+        Better::Less if !*below => ("less", text.replace('>', "<")),
+        _ => return Ok(()),
+    };
+    refuse(format!(
+        "for {metric}, {way} is better, so {text} would count a collapse as a recovery; write --recovered '{instead}'"
+    ))
 }
 
 /// Rejects a list of non-numeric sizes or loads, which cannot be ordered.

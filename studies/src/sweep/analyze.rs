@@ -262,6 +262,15 @@ fn pareto_front(points: &[PointResult], may_win: &[bool], a: &Objective, b: &Obj
 }
 
 impl Sweep {
+    /// Returns the best point. Without an objective, it is the first that meets the bounds with the fewest unexpected runs.
+    pub(super) fn winner(&self, plan: &Plan) -> Option<usize> {
+        if plan.spec.objective.is_some() || plan.requirements.is_empty() {
+            return self.best;
+        }
+        let within = (0..self.points.len()).filter(|point| self.points[*point].breaks.is_empty());
+        within.min_by_key(|point| self.points[*point].unexpected)
+    }
+
     /// Returns true if the sweep ran to its end, but no point meets the bounds or qualifies as the best.
     #[must_use]
     pub fn is_infeasible(&self, plan: &Plan) -> bool {

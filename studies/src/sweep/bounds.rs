@@ -1,50 +1,78 @@
 //! Proves that the point which a sweep recommends meets the bounds. Only that point runs further seeds.
 
 use scenarios::campaigns::seeds::Seeds;
-use scenarios::campaigns::{Campaign, RunKey, RunTable};
+use scenarios::campaigns::{Campaign, RunKey, RunSummary, RunTable};
 
-use super::{Plan, analyze};
+use super::Plan;
+use super::analyze::{self, PointResult};
 use crate::looks::{BOUND_SEEDS_MIN, Decision, Looks};
 use crate::options::goal::Requirement;
 
-/// A bound that a point's mean meets on the sweep's seeds, but its interval does not.
+pub(super) struct Proof {
+    /// The points that seemed better than the recommended one.
+    pub(super) unproven: Vec<Unproven>,
+    /// The first seed that no point has run.
+    pub(super) end: u64,
+}
+
+/// A bound that a point's mean meets on the sweep's seeds, but further seeds do not confirm.
 pub(super) struct Unproven {
     pub(super) point: usize,
     pub(super) bound: String,
-    pub(super) decision: Decision,
-    pub(super) seeds: u64,
+    obstacle: Obstacle,
 }
 
-/// Tests the points from the best on, until one meets all bounds. Returns those before it. Without a campaign, it adds no
-/// seeds.
-pub(super) fn unproven(
+enum Obstacle {
+    Interval {
+        decision: Decision,
+        seeds: u64,
+    },
+    /// An added run was unexpected, or ended early.
+    Run {
+        seed: u64,
+    },
+}
+
+/// Tests the points from the best on, until one meets all bounds. Without a campaign, it adds no seeds.
+pub(super) fn prove(
     plan: &Plan,
     runs: &RunTable,
     until: u64,
     mut campaign: Option<&mut Campaign<'_>>,
-) -> Vec<Unproven> {
+) -> Proof {
     let mut all = Vec::new();
+    let mut end = until;
     while !plan.requirements.is_empty() && campaign.as_ref().is_none_or(|own| !own.is_stopped()) {
         let sweep = analyze::judge(plan, runs, (until, until..until), &all, false);
-        let within = sweep.points.iter().position(|point| point.breaks.is_empty());
-        let Some(point) = (if plan.spec.objective.is_some() { sweep.best } else { within }) else { break };
-        match test(plan, runs, (point, sweep.points[point].worlds), campaign.as_deref_mut()) {
+        let Some(point) = sweep.winner(plan) else { break };
+        let mut added = RunTable::default();
+        let unproven = test(plan, runs, &mut added, (point, &sweep.points[point]), campaign.as_deref_mut());
+        end = added.iter().map(|(key, ..)| key.seed.saturating_add(1)).fold(end, u64::max);
+        match unproven {
             Some(unproven) => all.push(unproven),
             None => break,
         }
     }
-    all
+    Proof { unproven: all, end }
 }
 
 fn test(
     plan: &Plan,
     runs: &RunTable,
-    (point, mut seeds): (usize, u64),
+    added: &mut RunTable,
+    (point, result): (usize, &PointResult),
     mut campaign: Option<&mut Campaign<'_>>,
 ) -> Option<Unproven> {
+    let mut seeds = result.worlds;
     let (looks, later) = Looks::default().schedule(seeds, BOUND_SEEDS_MIN);
     let mut later = later.into_iter();
-    let mut added = RunTable::default();
+    // A point that already has unexpected runs fails the sweep anyway.
+    let is_bad = |run: &RunSummary| {
+        run.is_unexpected() && result.unexpected == 0
+            || run.panic.is_some()
+            || run.limit.is_some()
+            || run.has_policy_error()
+    };
     let end = |seeds: u64| plan.seeds.start.saturating_add(seeds);
     loop {
         let decide = |bound: &Requirement| {
@@ -58,21 +86,30 @@ fn test(
         let (bound, decision) = open.min_by_key(|(_, decision)| *decision != Decision::Fails)?;
         let next = later.next().filter(|_| decision == Decision::Undecided);
         let Some((next, campaign)) = next.zip(campaign.as_deref_mut().filter(|own| !own.is_stopped())) else {
-            return Some(Unproven { point, bound: bound.text.clone(), decision, seeds });
+            let obstacle = Obstacle::Interval { decision, seeds };
+            return Some(Unproven { point, bound: bound.text.clone(), obstacle });
         };
         let more = Seeds::all(end(seeds)..end(next));
         added.add(campaign.run_all(&[(point, &plan.candidates[point].loaded)], &more));
+        if let Some(seed) = added.iter().filter(|(_, run, _)| is_bad(run)).map(|(key, ..)| key.seed).min() {
+            return Some(Unproven { point, bound: bound.text.clone(), obstacle: Obstacle::Run { seed } });
+        }
         seeds = next;
     }
 }
 
 impl Unproven {
     pub(super) fn sentence(&self, plan: &Plan) -> String {
-        let Unproven { point, bound, decision, seeds } = self;
+        let Unproven { point, bound, obstacle } = self;
         let label = &plan.candidates[*point].label;
-        match decision {
-            Decision::Fails => format!("{label} seems to meet {bound}, but does not with {seeds} seeds"),
-            _ => format!(
+        match obstacle {
+            Obstacle::Run { seed } => format!(
+                "{label} seems to meet {bound}, but its run with seed {seed} has an unexpected result"
+            ),
+            Obstacle::Interval { decision: Decision::Fails, seeds } => {
+                format!("{label} seems to meet {bound}, but does not with {seeds} seeds")
+            }
+            Obstacle::Interval { seeds, .. } => format!(
                 "{seeds} seeds do not decide whether {label} meets {bound}; raise --seeds beyond that"
             ),
         }

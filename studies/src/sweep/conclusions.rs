@@ -52,6 +52,9 @@ pub(super) fn conclude(
             sweep.points.len()
         ));
     }
+    if sweep.best.is_none() && sweep.winner(plan).is_some_and(|point| sweep.points[point].unexpected > 0) {
+        sentences.push("every point that meets the bounds has runs with an unexpected result".into());
+    }
     let broken = sweep.points.iter().filter(|point| point.unexpected == 0 && point.failed > 0).count();
     if broken > 0 && sweep.best.is_some_and(|best| sweep.points[best].failed == 0) {
         sentences.push(format!(

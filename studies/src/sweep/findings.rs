@@ -7,7 +7,7 @@ use scenarios::campaigns::caveat_tally::CaveatTally;
 use super::onsets::Thresholds;
 use super::{Plan, Sweep};
 use crate::findings::curves::Layout;
-use crate::findings::doubts::{Doubt, Evidence};
+use crate::findings::doubts::{Doubt, Evidence, other_caveats};
 use crate::findings::failed_checks::FailedChecks;
 use crate::findings::has_error;
 use crate::findings::saved_run::SavedRun;
@@ -62,13 +62,13 @@ impl Findings {
         }
         let checks = FailedChecks::of(plan.candidates.iter().map(|own| own.label.clone()).collect(), &runs);
         let saved_run = if result.stopped { None } else { SavedRun::of(&plan.candidates) };
-        let doubt = doubt(&plan, &runs, thresholds.as_ref()).filter(|_| !result.stopped);
+        let doubt = doubt(&plan, &result, &runs, thresholds.as_ref()).filter(|_| !result.stopped);
         Findings { plan, result, runs, metrics, curves, caveats, checks, thresholds, doubt, saved_run }
     }
 
     /// Returns the caveats that the answer does not state.
     pub fn other_caveats(&self) -> Vec<String> {
-        self.doubt.iter().fold(self.caveats.clone(), |caveats, doubt| doubt.beside(caveats)).sentences()
+        other_caveats(self.caveats.clone(), self.doubt.as_ref(), &self.runs).sentences()
     }
 
     /// Returns the conclusions, the answer first.
@@ -95,24 +95,33 @@ impl Findings {
         sentences
     }
 
-    /// Returns false if the answer is unknown, an error has ended a run, no point meets the bounds, or the best point has
-    /// unexpected results.
+    /// Returns false if the answer is unknown, an error has ended a run, no point meets the bounds, or the winner has
+    /// unexpected results. A search for a threshold needs a value that passes, unless the scenario expects the failure.
     pub fn is_as_expected(&self) -> bool {
-        let Findings { plan, result, runs, .. } = self;
+        let Findings { plan, result, runs, thresholds, .. } = self;
+        let is_unexpected =
+            |point: usize| runs.iter().any(|(key, run, _)| key.candidate == point && run.is_unexpected());
+        let always_fails = |found: &Thresholds| {
+            found.onsets.iter().all(|onset| onset.passes.is_none())
+                && found.onsets.iter().filter_map(|onset| onset.fails).any(is_unexpected)
+        };
         self.doubt.is_none()
             && !has_error(runs)
             && !result.is_infeasible(plan)
-            && result.best.is_none_or(|best| result.points[best].unexpected == 0)
+            && !result.winner(plan).is_some_and(is_unexpected)
+            && !thresholds.as_ref().is_some_and(always_fails)
     }
 }
 
 /// A plain curve shows what the scenario's values give, so only a choice or a threshold needs an effect and known numbers.
-fn doubt(plan: &Plan, runs: &RunTable, thresholds: Option<&Thresholds>) -> Option<Doubt> {
+fn doubt(plan: &Plan, result: &Sweep, runs: &RunTable, thresholds: Option<&Thresholds>) -> Option<Doubt> {
     let evidence = Evidence { candidates: &plan.candidates, runs };
     let chooses = thresholds.is_some() || plan.spec.objective.is_some() || plan.pareto.is_some();
     let decides = chooses || !plan.requirements.is_empty();
+    let mut winners = result.winner(plan).into_iter().chain(result.front.iter().copied());
     evidence
         .doubt(&plan.all_indexes(), &|_| decides)
+        .or_else(|| winners.find_map(|point| evidence.doubt(&[point], &|_| true)))
         .or_else(|| thresholds.is_some_and(Thresholds::is_unknown).then_some(Doubt::NoVerdict))
         .or_else(|| (chooses && evidence.are_identical()).then_some(Doubt::NoEffect))
         .or_else(|| Doubt::of_assumptions(runs).filter(|_| decides))

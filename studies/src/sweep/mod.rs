@@ -36,6 +36,7 @@ use crate::options::goal::{Objective, Requirement};
 use crate::options::parameter::Parameter;
 use crate::refuse;
 pub use analyze::Sweep;
+use bounds::Proof;
 use design::Point;
 pub use findings::Findings;
 
@@ -205,9 +206,12 @@ impl Plan {
             self.run_stage(&left, more, &mut runs, campaign);
         }
         let is_whole = self.part == SeedShard::WHOLE;
-        let unproven =
-            if is_whole { bounds::unproven(self, &runs, until, Some(campaign)) } else { Vec::new() };
-        let fresh = until..until.saturating_add(self.confirm);
+        let Proof { unproven, end } = if is_whole {
+            bounds::prove(self, &runs, until, Some(campaign))
+        } else {
+            Proof { unproven: Vec::new(), end: until }
+        };
+        let fresh = end..end.saturating_add(self.confirm);
         if self.confirm > 0 && !campaign.is_stopped() {
             let order = analyze::ranked(self, &runs, &self.all_indexes(), self.seeds.start..until);
             let finalists: Vec<usize> = order
@@ -227,7 +231,8 @@ impl Plan {
     #[must_use]
     pub fn judge(&self, runs: &RunTable) -> Sweep {
         let until = self.seeds.end;
-        analyze::judge(self, runs, (until, until..until), &bounds::unproven(self, runs, until, None), false)
+        let proof = bounds::prove(self, runs, until, None);
+        analyze::judge(self, runs, (until, until..until), &proof.unproven, false)
     }
 
     /// Returns the indexes of all candidates.

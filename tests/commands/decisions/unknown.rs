@@ -152,3 +152,59 @@ fn a_trigger_without_an_effect_gives_no_region() {
         assert_eq!((exit, found["regions"][0]["region"].as_str().unwrap()), expected);
     }
 }
+
+#[test]
+fn a_baseline_earns_no_pass_for_the_candidate() {
+    let bench = small("baseline");
+    let model = bench.read("model.yaml");
+    bench.write("cut.yaml", model.replace("drain: 2s", "drain: 2s, limits: {events: 40}"));
+    bench.write("worse.yaml", model.replace("Fail: 0%", "Fail: 30%"));
+    for (line, expected) in [
+        ("cut.yaml model.yaml --gate=latency_ms_p99<=+5%", 1),
+        ("model.yaml worse.yaml --gate=availability>=-90% --require=availability>=99%", 1),
+        ("model.yaml worse.yaml --gate=availability>=-1% --set=fail=0%", 2),
+        ("model.yaml ./model.yaml --gate=availability>=-1%", 2),
+    ] {
+        let output =
+            bench.squall(&Vec::from_iter(["compare", "--seeds=8"].into_iter().chain(line.split(' '))));
+        assert_eq!(code(&output), expected, "{line}: {}", err(&output));
+    }
+}
+
+#[test]
+fn a_point_that_meets_its_bounds_must_pass_its_checks() {
+    let bench = small("checks");
+    let common = ["--set=checks=[Available(80%)]", "--set=load.web=60/s", "--metric=messages", "--seeds=1"];
+    for (vary, says) in [
+        // The first seed passes, and one of the added seeds fails.
+        ("--vary=fail=15%,16%", "but its run with seed"),
+        ("--vary=fail=50%,60%", "every point that meets the bounds"),
+    ] {
+        let (exit, found) = ask(&bench, "sweep", &[&common[..], &[vary, "--require=messages<9999"]].concat());
+        assert_eq!(exit, 1, "{vary}");
+        assert_says(&found, says);
+    }
+}
+
+#[test]
+fn a_winner_needs_its_own_evidence() {
+    let bench = small("winner");
+    for (command, goal) in [("sweep", "--minimize=messages"), ("compare", "--metric=least:messages")] {
+        let more = ["--set=checks=[Available(99%)]", "--vary=load.web=10/s,80/s", "--seeds=12", goal];
+        let (exit, found) = ask(&bench, command, &more);
+        assert!(exit == 1 && found["doubt"].to_string().contains("rests on only"), "{command}: {found}");
+    }
+}
+
+#[test]
+fn a_search_for_a_trigger_must_be_able_to_find_one() {
+    let bench = small("overloaded");
+    let fault = r#"--set=faults=[(when: At(1s), target: Group("web"), fault: Pause, duration: 0.1s)]"#;
+    let common = [fault, "--set=run.recovery=2s", "--load=load.web=10/s", "--seeds=1"];
+    let (exit, found) = ask(&bench, "metastable", &[&common[..], &["--set=fail=50%"]].concat());
+    assert_eq!(exit, 1);
+    assert_says(&found, "lower the load");
+    let reversed = ["metastable", "model.yaml", "--recovered=availability_after<=0.95"];
+    let output = bench.squall(&[&reversed[..], &common[..]].concat());
+    assert!(code(&output) == 2 && err(&output).contains("'availability_after>=0.95'"), "{}", err(&output));
+}

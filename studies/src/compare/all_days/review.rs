@@ -14,7 +14,7 @@ use super::recommendation::Recommendation;
 use crate::compare::gate_result::GateResult;
 use crate::compare::judged::{Judged, Regression};
 use crate::compare::reservations::Reservations;
-use crate::findings::doubts::Doubt;
+use crate::findings::doubts::{Doubt, other_caveats};
 
 pub struct Review {
     /// The comparison as written, and then on each bad day that ran with all seeds.
@@ -64,7 +64,7 @@ impl Review {
 
     /// Counts the caveats of the runs as written, except those that the answer states.
     pub fn caveats(&self) -> CaveatTally {
-        self.doubt.iter().fold(self.usual().caveats(), |caveats, doubt| doubt.beside(caveats))
+        other_caveats(self.usual().caveats(), self.doubt.as_ref(), &self.usual().runs)
     }
 
     /// Returns the sentence about the doubt, unless a gate or the answer for all days states it.

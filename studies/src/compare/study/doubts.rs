@@ -42,8 +42,26 @@ pub(super) fn of_advice(review: &Review, judged: &[usize]) -> Option<Doubt> {
         || Some(review.deciding_unknowns()).filter(|numbers| !numbers.is_empty()).map(Doubt::Unknowns);
     evidence(usual)
         .doubt(judged, &|_| true)
+        .or_else(|| of_winners(review, judged))
         .or_else(|| judged.iter().find_map(|candidate| evidence(usual).escape(*candidate)))
         .or_else(|| is_cut().then_some(Doubt::CutShort))
         .or_else(|| is_idle().then_some(Doubt::NoEffect))
         .or_else(unknowns)
+}
+
+/// Returns the doubt about a winner's own runs. The runs of its rivals are no evidence for it.
+fn of_winners(review: &Review, judged: &[usize]) -> Option<Doubt> {
+    let usual = review.usual();
+    let Judged { plan, found, .. } = usual;
+    let alone = |candidate: usize| evidence(usual).doubt(&[candidate], &|_| true);
+    let mut winners: Vec<usize> =
+        plan.metrics.iter().filter_map(|metric| found.metrics.get(&metric.name)?.best).collect();
+    if review.has_bad_days() {
+        winners.extend(&review.recommendation().chosen);
+    }
+    // One tested candidate that meets the bounds is enough.
+    let within = judged.iter().copied().filter(|own| !found.bounds.is_empty() && found.meets_bounds(*own));
+    let of_bounds: Option<Vec<Doubt>> = within.map(alone).collect();
+    let of_best = winners.into_iter().filter(|own| judged.contains(own)).find_map(alone);
+    of_best.or_else(|| of_bounds?.into_iter().next())
 }

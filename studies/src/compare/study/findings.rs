@@ -33,7 +33,13 @@ pub struct Findings {
 impl Findings {
     pub(super) fn of(mut review: Review, is_of_change: bool) -> Findings {
         let found = &review.usual().found;
-        let is_judged = |own: &usize| !is_of_change || found.labels[*own] == AFTER;
+        let is_judged = |own: &usize| {
+            if is_of_change {
+                found.labels[*own] == AFTER
+            } else {
+                found.passages.is_empty() || *own != found.baseline
+            }
+        };
         let judged = Vec::from_iter((0..found.labels.len()).filter(is_judged));
         if found.passages.is_empty() && !review.is_stopped() {
             review.doubt = doubts::of_advice(&review, &judged);
@@ -85,7 +91,8 @@ impl Findings {
     }
 
     /// Returns whether the command exits with 0. Every gate must pass on every day, and some candidate must meet the
-    /// bounds. Without gates, no run as written may be unexpected. After a change, only the changed candidate counts.
+    /// bounds. Without gates, no run as written may be unexpected. With gates, the baseline does not count. After a change,
+    /// only the changed candidate does.
     pub fn is_as_expected(&self) -> bool {
         let review = &self.review;
         let Judged { found, runs, .. } = review.usual();

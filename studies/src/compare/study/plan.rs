@@ -1,5 +1,7 @@
 //! Turns the request for a comparison into a plan.
 
+use std::path::Path;
+
 use scenarios::campaigns::Candidate;
 use scenarios::campaigns::seeds::SeedShard;
 use scenarios::format::error::ScenarioError;
@@ -51,6 +53,8 @@ pub(super) fn plan(request: &Request, on_completion: &dyn Fn(Completion<'_>)) ->
     // Allow identical candidates with `--gate`: a CI job may test a change that does not affect the scenario.
     if request.gates.is_empty() {
         reject_duplicates(&candidates)?;
+    } else {
+        check_sources(&sources, &request.overrides)?;
     }
     // `--gate` needs an explicit candidate, not the variants that the scenario's header comment suggests.
     let is_alone = sources.len() == 1 && request.vary.is_empty() && sources[0].vary.is_empty();
@@ -101,6 +105,36 @@ pub(super) fn plan(request: &Request, on_completion: &dyn Fn(Completion<'_>)) ->
         );
     }
     Ok(plan)
+}
+
+/// Rejects sources that a gate could not tell apart, whatever their files contain.
+fn check_sources(sources: &[Source], overrides: &[String]) -> Result<(), ScenarioError> {
+    let hash = |source: &Source, overrides: &[String]| {
+        load(&source.scenario, &[source.overrides.as_slice(), overrides].concat())
+            .ok()
+            .map(|loaded| loaded.hash)
+    };
+    for (index, source) in sources.iter().enumerate() {
+        for earlier in sources[..index].iter().filter(|earlier| earlier.vary == source.vary) {
+            let (first, second) = (&earlier.scenario, &source.scenario);
+            if earlier.overrides == source.overrides
+                && output::is_same_file(Path::new(first), Path::new(second))
+            {
+                return refuse(format!(
+                    "{first} and {second} are the same file, so no gate can fail; name the old and the new version"
+                ));
+            }
+            let are_equal =
+                |overrides: &[String]| Some(hash(earlier, overrides)? == hash(source, overrides)?);
+            if !overrides.is_empty() && are_equal(overrides) == Some(true) && are_equal(&[]) == Some(false) {
+                return refuse(format!(
+                    "--set overrides every difference between {first} and {second}, so no gate can fail; \
+                     remove it for those fields"
+                ));
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Gives a source the checks among the metrics, bounds and gates that it still lacks.
