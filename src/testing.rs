@@ -79,7 +79,7 @@ pub(crate) fn check_named(scenario: &str, overrides: &[String], seeds: u64) -> s
 pub fn check_scenario<M: Model>(name: &str, scenario: &Scenario, seeds: u64) -> sim::Exploration {
     registry::add::<M>();
     let loaded =
-        ValidScenario::stored(name, &scenario.to_text(), &[]).unwrap_or_else(|reason| panic!("{reason}"));
+        ValidScenario::parse(name, &scenario.to_text(), &[]).unwrap_or_else(|reason| panic!("{reason}"));
     require(determinism::sample(&loaded, only_seed().unwrap_or(1)));
     explore_and_assert(&loaded, seeds, None)
 }
@@ -136,7 +136,8 @@ fn explore_and_assert(loaded: &ValidScenario, seeds: u64, kept: Option<Regressio
     assert!(seeds > 0, "a test requires at least one seed");
     let seeds = only_seed().map_or(1..seeds.saturating_add(1), |seed| seed..seed.saturating_add(1));
     let stop = AtomicBool::new(false);
-    let found = explore(loaded, &Seeds::all(seeds), &mut Campaign::new(0, &(), &stop));
+    let mut found = explore(loaded, &Seeds::all(seeds), &mut Campaign::new(0, &(), &stop));
+    bugs::regressions::settle_exploration(loaded, &mut found);
     let doubts = doubts(loaded, &found);
     let findings = findings(loaded, &found);
     findings.iter().for_each(|finding| require(determinism::confirm(&finding.capsule)));

@@ -90,6 +90,8 @@ pub struct VerifyResult {
     pub differences: Vec<Difference>,
     /// Number of logged runs whose scenario is missing from the directory, because an older version did not save it.
     pub lost: u64,
+    /// Number of an exploration's runs that are not as their scenario expects, by more than a lack of evidence.
+    pub unexpected: u64,
 }
 
 impl VerifyResult {
@@ -105,6 +107,7 @@ impl VerifyResult {
             "version": VERSION,
             "runs": self.runs,
             "without_scenario": self.lost,
+            "unexpected": self.unexpected,
             "differences": self.differences.iter().map(difference).collect::<Vec<_>>(),
         })
     }
@@ -129,9 +132,10 @@ pub fn repeat(
         let lines = Lines::parse(text, Builds::All);
         logs += 1;
         if name == RUNS {
-            rerun_log::<LoggedRun>(&recipe, &lines, campaign, &mut found, &mut remeasured)?;
+            rerun_log(&recipe, &lines, campaign, &mut found, &mut remeasured, LoggedRun::is_unexpected)?;
         } else {
-            rerun_log::<RunSummary>(&recipe, &lines, campaign, &mut found, &mut remeasured)?;
+            // A study tries candidates that are meant to lose.
+            rerun_log::<RunSummary>(&recipe, &lines, campaign, &mut found, &mut remeasured, |_| false)?;
         }
     }
     if found.runs == 0 && !campaign.is_stopped() {
@@ -167,6 +171,7 @@ fn rerun_log<T: Summarize>(
     campaign: &mut Campaign,
     found: &mut VerifyResult,
     remeasured: &mut Vec<Difference>,
+    is_unexpected: fn(&T) -> bool,
 ) -> Result<(), ScenarioError> {
     for (hash, seeds) in lines.runs() {
         if !recipe.scenarios().contains_key(hash) {
@@ -177,6 +182,7 @@ fn rerun_log<T: Summarize>(
         for seeds in seed_ranges(seeds) {
             for (key, run) in campaign.run_all::<T>(&[(0, &loaded)], &Seeds::all(seeds)) {
                 found.runs += 1;
+                found.unexpected += u64::from(is_unexpected(&run));
                 let then = lines.get::<Value>(hash, key.seed).unwrap_or_default();
                 // Compare both results as this build logs them, so that a check's former name is no difference.
                 let logged = lines.get::<T>(hash, key.seed).and_then(|run| serde_json::to_value(run).ok());

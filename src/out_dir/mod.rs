@@ -335,8 +335,12 @@ fn write_report(
     dir: &Path,
 ) -> Result<Vec<PathBuf>, CliError> {
     let findings = findings(stored.checks);
-    let reasons: Vec<&str> = findings.iter().map(|finding| finding.detail.as_str()).collect();
-    let caveats = caveats::beside(&stored.caveats, &reasons);
+    let result = |Finding { check, verdict, detail }| CheckResult { name: check, verdict, detail };
+    let checks: Vec<CheckResult> = findings.iter().cloned().map(result).collect();
+    let caveats = match recorded {
+        Some((_, loaded)) => caveats::beside(&loaded.scenario, &stored.caveats, &checks),
+        None => caveats::unstated(&stored.caveats, &checks),
+    };
     let run = Run {
         caveats: &caveats,
         record: &stored.record,
@@ -359,8 +363,6 @@ fn write_report(
                 overrides: &loaded.overrides,
                 build: scenarios::format::build_id::build(),
             };
-            let result = |Finding { check, verdict, detail }| CheckResult { name: check, verdict, detail };
-            let checks: Vec<CheckResult> = findings.iter().cloned().map(result).collect();
             let mut teaching = for_player(loaded, None, &stored.record, &checks);
             teaching.insert("explanation".into(), explanation.clone());
             let player = Player::new(played, annotations).with(&teaching);

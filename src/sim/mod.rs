@@ -80,7 +80,7 @@ impl Sim {
         let loaded = self.load(seed)?;
         let mut outcome = attempt(&loaded, seed);
         bugs::regressions::settle(&loaded, &mut outcome);
-        Ok(Run::of(outcome))
+        Ok(Run::of(&loaded, outcome))
     }
 
     /// Runs all seeds in parallel, as `squall explore` does.
@@ -91,7 +91,8 @@ impl Sim {
         }
         let loaded = self.load(1)?;
         let seeds = Seeds::all(1..count.saturating_add(1));
-        let explored = explore(&loaded, &seeds, &mut Campaign::new(0, &(), &NEVER_STOPS));
+        let mut explored = explore(&loaded, &seeds, &mut Campaign::new(0, &(), &NEVER_STOPS));
+        bugs::regressions::settle_exploration(&loaded, &mut explored);
         for finding in crate::findings::findings(&loaded, &explored) {
             determinism::confirm(&finding.capsule).map_err(Error::of)?;
         }

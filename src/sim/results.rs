@@ -19,8 +19,8 @@ pub struct Exploration {
 }
 
 impl Run {
-    pub(super) fn of(outcome: Outcome) -> Run {
-        Run { caveats: outcome.caveat_sentences(), outcome }
+    pub(super) fn of(loaded: &ValidScenario, outcome: Outcome) -> Run {
+        Run { caveats: outcome.caveat_sentences(&loaded.scenario), outcome }
     }
 
     /// Returns whether the verdicts are those that the scenario expects.

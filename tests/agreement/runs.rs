@@ -192,8 +192,7 @@ fn a_passing_test_shows_each_caveat_once() {
     let caveats = shown.lines().filter_map(|line| line.strip_prefix("caveat in ")?.split_once(": "));
     let caveats = Vec::from_iter(caveats.map(|(_, sentence)| sentence));
     assert!(
-        matches!(caveats[..], [fault, check] if fault.contains("never injected")
-        && check.starts_with("invariants: unknown in 3 of 3 runs")),
+        matches!(caveats[..], [check] if check.starts_with("invariants: unknown in 3 of 3 runs")),
         "{shown}"
     );
     let flags = DOUBTFUL.into_iter().flat_map(|setting| ["--set", setting]);

@@ -112,3 +112,27 @@ fn a_load_that_was_never_measured_gives_no_pass() {
     assert_says(&format!("{unknown}:1/s)"), 1, "past the recorded load");
     check(&format!("{unknown}:50/s)"), ("pass", 0));
 }
+
+#[test]
+fn a_fault_after_the_last_operation_tests_no_availability() {
+    let run = format!("run {SERVICE} --set checks=[Available(90%)] --set faults[0].fault=Crash(KeepAll)");
+    assert_says(&format!("{run} --set load.api=(rate:100/s,stop:900ms)"), 1, "no operation came after it");
+}
+
+#[test]
+fn the_latency_of_a_few_successes_is_no_pass() {
+    let run = format!("run {SERVICE} --set faults=[] --set checks=[Latency(share:90%,below:1s)]");
+    let failing = |share| format!("{run} --set model.Service.services.api.steps=[Fail({share})]");
+    check(&failing("20%"), ("pass", 0));
+    check(&failing("80%"), ("unknown", 1));
+}
+
+#[test]
+fn a_fault_that_is_left_to_chance_needs_no_caveat() {
+    for command in ["run", "explore --seeds 2"] {
+        let output = squall(&format!(
+            "{command} {SERVICE} --set faults+=(when:At(2s),fault:Pause,probability:0.001%)"
+        ));
+        assert!(output.status.success() && !said(&output).contains("caveat"), "{}", said(&output));
+    }
+}

@@ -92,3 +92,35 @@ fn a_regression_test_of_nothing_fails() {
     home.save("mine.capsules", &SCENARIO.replace(r#"At("500ms")"#, "On(event: Crashes)"), "");
     home.says("hunt mine.ron --runs 0", 1, "tests nothing any more: none of its faults was injected");
 }
+
+#[test]
+fn a_stored_run_without_evidence_stays_unknown() {
+    let home = Home::new("unknown");
+    home.says("run mine.ron --set faults[0].when=On(event:Crashes) --out out", 1, "never injected");
+    home.says("replay out", 1, "matches the stored one");
+}
+
+#[test]
+fn a_failing_exploration_fails_its_replay() {
+    let home = Home::new("exploration");
+    home.says("explore mine.ron --seeds 2 --out out", 1, "2 failed");
+    home.says("replay out", 1, "2 of these runs have an unexpected result");
+}
+
+/// The power fails in half of the runs.
+#[test]
+fn another_seed_is_no_cure() {
+    let home = Home::new("seeds");
+    let scenario = SCENARIO.replace(r#"duration: "1ms")"#, r#"duration: "1ms", probability: "50%")"#);
+    home.write("mine.ron", &scenario);
+    let fails = |seed: &u64| {
+        let run = command(&format!("run mine.ron --seed {seed}")).current_dir(&home.0).output();
+        said(&run.expect("squall runs")).contains("FAIL")
+    };
+    let (failing, other) =
+        ((1..20).find(fails).expect("a seed"), (1..20).find(|seed| !fails(seed)).expect("a seed"));
+    home.save("bug.capsule", &scenario, "");
+    let capsule = fs::read_to_string(home.0.join("bug.capsule")).expect("a file");
+    home.write("bug.capsule", &capsule.replace("seed: 1,", &format!("seed: {failing},")));
+    home.says(&format!("run bug.capsule --seed {other}"), 1, "is not fixed");
+}

@@ -103,7 +103,7 @@ fn a_load_above_the_capacity_is_not_stable() {
     for drain in ["0s", "120s"] {
         assert_says(
             &format!("{metastable} --set run.drain={drain}"),
-            0,
+            1,
             "overloaded: unhealthy without any trigger — 110/s to 130/s",
         );
     }

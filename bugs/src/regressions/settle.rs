@@ -1,9 +1,10 @@
 //! Decides whether a capsule's run that no longer fails shows a fix.
 
 use checks::verdict::Verdict;
+use scenarios::explore::Exploration;
 use scenarios::format::capsule::Capsule;
 use scenarios::format::validated::ValidScenario;
-use scenarios::runner::{CheckResult, Outcome};
+use scenarios::runner::{CheckResult, Outcome, attempt};
 use sim_core::types::number::counted;
 
 use super::nearby::{Recheck, confirm_pass};
@@ -15,9 +16,13 @@ pub const NEARBY: &str = "nearby runs";
 /// Judges `outcome` by the runs near it, if it is the run of a saved failure and nothing fails in it. Almost any change
 /// ends a rare failure, so the run alone shows no fix. Returns a nearby run that still fails.
 pub fn settle(loaded: &ValidScenario, outcome: &mut Outcome) -> Option<Capsule> {
-    let seed = loaded.seed.filter(|seed| *seed == outcome.record.seed)?;
-    let check = Some(loaded.saved_failure.clone()?);
+    let (seed, check) = (loaded.seed?, Some(loaded.saved_failure.clone()?));
     if outcome.is_unexpected() || outcome.verdict() == "fail" {
+        return None;
+    }
+    if seed != outcome.record.seed {
+        outcome.checks.push(CheckResult::unknown(NEARBY, unfixed(loaded)?));
+        (outcome.as_expected, outcome.untested) = (false, Vec::new());
         return None;
     }
     let capsule = Capsule { loaded: loaded.clone(), seed, fingerprint: None, check, build: None };
@@ -40,6 +45,25 @@ pub fn settle(loaded: &ValidScenario, outcome: &mut Outcome) -> Option<Capsule> 
     outcome.checks.push(CheckResult::unknown(NEARBY, reason));
     (outcome.as_expected, outcome.untested) = (false, Vec::new());
     failing
+}
+
+/// Lets an exploration of a saved failure pass only if the saved run shows a fix.
+pub fn settle_exploration(loaded: &ValidScenario, found: &mut Exploration) {
+    if found.as_expected && !found.stopped {
+        found.unexpected.extend(unfixed(loaded));
+        found.as_expected = found.unexpected.is_empty();
+    }
+}
+
+/// Returns why the run of a saved failure shows no fix. Other seeds rarely have the failure, so they show none.
+fn unfixed(loaded: &ValidScenario) -> Option<String> {
+    let seed = loaded.saved_failure.as_ref().and(loaded.seed)?;
+    let mut saved = attempt(loaded, seed);
+    settle(loaded, &mut saved);
+    let worst = saved.checks.iter().find(|check| check.verdict.is_fail());
+    let worst = worst.or(saved.checks.iter().rfind(|check| check.verdict.is_unknown()));
+    let reason = worst.filter(|_| !saved.as_expected)?;
+    Some(format!("the saved run, with seed {seed}, is not fixed: {}", reason.detail))
 }
 
 /// Gives a run the verdicts of `checks`, with the nearby runs as the evidence that it lacks.

@@ -4,7 +4,6 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::format::schema::Scenario;
-use crate::format::warnings::Warning;
 use crate::runner::caveats::Caveat;
 use crate::runner::verdicts::faults;
 
@@ -66,12 +65,14 @@ impl CaveatTally {
         faults::untested(scenario, self.entries.iter().map(|entry| (&entry.caveat, entry.runs)), self.runs)
     }
 
-    /// Drops the doubts, for a result whose verdict states them.
+    /// Drops the doubts, for a result whose verdict states them. Also drops the misses of faults that are left to chance.
     #[must_use]
     pub fn without_doubts(mut self, scenario: &Scenario) -> CaveatTally {
         let untested: Vec<Caveat> = self.untested_faults(scenario).iter().flat_map(Caveat::split).collect();
         self.entries.retain(|entry| {
-            !entry.caveat.is_doubt() && !untested.iter().any(|doubt| doubt.is_like(&entry.caveat))
+            !entry.caveat.is_doubt()
+                && entry.caveat.clone().without_chance_faults(scenario).is_some()
+                && !untested.iter().any(|doubt| doubt.is_like(&entry.caveat))
         });
         self
     }

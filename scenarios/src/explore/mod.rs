@@ -72,6 +72,11 @@ impl Summarize for LoggedRun {
 }
 
 impl LoggedRun {
+    #[must_use]
+    pub fn is_unexpected(&self) -> bool {
+        self.run.as_ref().is_none_or(SeedSummary::is_unexpected)
+    }
+
     pub fn into_seed_run(self, seed: u64) -> SeedRun {
         SeedRun { seed, result: self.run.ok_or(self.panic.unwrap_or_default()) }
     }
@@ -351,7 +356,7 @@ impl SeedRun {
     /// Returns whether the run differs from its expectation by more than a lack of evidence.
     #[must_use]
     pub fn is_unexpected(&self) -> bool {
-        self.result.as_ref().map_or(true, |summary| !summary.as_expected && summary.untested.is_empty())
+        self.result.as_ref().map_or(true, SeedSummary::is_unexpected)
     }
 }
 
@@ -364,6 +369,10 @@ pub fn explore(loaded: &ValidScenario, seeds: &Seeds, campaign: &mut Campaign) -
 }
 
 impl SeedSummary {
+    fn is_unexpected(&self) -> bool {
+        !self.as_expected && self.untested.is_empty()
+    }
+
     /// Summarizes a run's outcome.
     #[must_use]
     pub fn new(outcome: Outcome) -> SeedSummary {

@@ -1,7 +1,7 @@
 //! Parses and validates scenario text. A scenario that loads successfully can always be run.
 
+use sim_core::Routing;
 use sim_core::env::fingerprint::content_hash;
-use sim_core::{Ratio, Routing};
 
 use crate::format::arrivals::{Arrivals, Layout, has_many_times, serialize_apart};
 use crate::format::error::ScenarioError;
@@ -186,7 +186,15 @@ impl ValidScenario {
         let (name, text, hash) = (name.to_string(), scenario.to_short_text(), scenario.hash());
         let dropped = ignored::drop_all(&mut scenario);
         let notes = dropped.iter().map(Dropped::note).collect();
-        ValidScenario { name, text, hash, notes, dropped, ..ValidScenario::bare(scenario) }
+        ValidScenario {
+            name,
+            text,
+            hash,
+            notes,
+            dropped,
+            needs_evidence: true,
+            ..ValidScenario::bare(scenario)
+        }
     }
 
     /// Returns the description for a report, followed by the model's caveat.
@@ -223,52 +231,11 @@ impl ValidScenario {
         }
     }
 
-    /// Returns the expectation, adjusted for overrides. After an override, an expected violation may occur at any rate,
-    /// including never.
-    #[must_use]
-    pub fn expects(&self) -> Expect {
-        match &self.scenario.expect {
-            Expect::Violates { check, .. } if self.changed => {
-                Expect::Violates { check: check.clone(), share: (Ratio::ZERO, Ratio::ONE) }
-            }
-            written => written.clone(),
-        }
-    }
-
     /// Parses the file's header comment.
     #[must_use]
     pub fn opening(&self) -> Header {
         Header::of(&comment_of(&self.text))
     }
-
-    /// Returns a short phrase, printed after the verdict, that says whether the results match the scenario's
-    /// expectation.
-    #[must_use]
-    pub fn expectation(&self, as_expected: bool) -> String {
-        match (&self.scenario.expect, as_expected) {
-            (Expect::Holds, true) if self.saved_failure.is_some() => "the saved failure is gone".into(),
-            (Expect::Holds, false) if self.saved_failure.is_some() => "not fixed".into(),
-            // A capsule makes a claim only about its own seed.
-            (Expect::Violates { check, .. }, true) if self.changed && self.is_capsule => {
-                format!("as expected with the changes; without them, \"{check}\" fails")
-            }
-            (Expect::Violates { check, share: (min, max) }, true) if self.changed => {
-                let share = format_range(*min, *max);
-                format!("as expected with the changes; without them, \"{check}\" fails on {share} of seeds")
-            }
-            (Expect::Violates { check, .. }, false) if self.changed => {
-                format!("as written, only \"{check}\" fails")
-            }
-            (Expect::Holds, false) if self.changed => "without the changes, every check should hold".into(),
-            (_, true) => "as expected".into(),
-            (_, false) => "not what the scenario expects".into(),
-        }
-    }
-}
-
-/// Formats a range of ratios as `99% to 100%`, or as `100%` if both ends are equal.
-pub(crate) fn format_range(min: Ratio, max: Ratio) -> String {
-    if min == max { min.to_string() } else { format!("{min} to {max}") }
 }
 
 /// Hashes the settings that affect a run's behavior. Excludes the expectation, and also the limits, because limits only

@@ -39,9 +39,10 @@ use sim_core::records::Abort;
 use sim_core::records::terminology::Roles;
 use sim_core::{Peer, Time};
 
+use crate::format::expectation::format_range;
 use crate::format::limits;
 use crate::format::schema::{CheckSpec, Expect, Scenario};
-use crate::format::validated::{ValidScenario, format_range};
+use crate::format::validated::ValidScenario;
 use caveats::Caveat;
 use panics::Panic;
 
@@ -144,6 +145,11 @@ impl Outcome {
             verdicts::program::excuse_refusals(&record, &mut checks);
             return Outcome { as_expected: is_expected, ..Outcome::cut_short(record, checks) };
         }
+        Outcome::of_whole_run(loaded, record, options)
+    }
+
+    fn of_whole_run(loaded: &ValidScenario, mut record: Record, options: &RunOptions) -> Outcome {
+        let scenario = &loaded.scenario;
         let Measured { mut metrics, upper_bounds, unfinished } =
             metric::measure(&record, &verdicts::phases(scenario), verdicts::load_interval(scenario));
         metrics.retain(|name, _| scenario.has_metric(name));
@@ -159,7 +165,7 @@ impl Outcome {
             };
         }
         let mut checks = verdicts::run_checks(scenario, &record, (&metrics, &upper_bounds));
-        let mut lacking = verdicts::doubts::vacuous(scenario, &record, &checks, &caveats);
+        let mut lacking = verdicts::doubts::vacuous(scenario, (&record, &metrics), &checks, &caveats);
         verdicts::program::judge_readiness(scenario, &record, &mut checks, &mut caveats);
         match verdicts::program::stuck(scenario, &record) {
             Some(stuck) => verdicts::program::put(stuck, &mut checks),
@@ -206,10 +212,10 @@ impl Outcome {
         !self.as_expected && self.untested.is_empty()
     }
 
-    /// Returns the sentence of each caveat, except those that a check gives as its reason.
+    /// Returns the sentence of each caveat that the checks do not state already.
     #[must_use]
-    pub fn caveat_sentences(&self) -> Vec<String> {
-        caveats::beside(&self.caveats, &Vec::from_iter(self.checks.iter().map(|check| check.detail.as_str())))
+    pub fn caveat_sentences(&self, scenario: &Scenario) -> Vec<String> {
+        caveats::beside(scenario, &self.caveats, &self.checks)
     }
 
     /// Returns the `invoked_index` of the offending operation, which is the last of the operations that demonstrate a

@@ -80,6 +80,7 @@ pub fn explore(args: &ExploreArgs) -> Result<ExitCode, CliError> {
         return campaign::end_shard(folder, &manifest, result.stopped);
     }
     result.look_behind(&loaded, args.jobs, stopping);
+    bugs::regressions::settle_exploration(&loaded, &mut result);
     let written =
         campaign::finish(&mut campaign, folder.as_ref(), |out_dir| write_result(out_dir, &loaded, &result));
     print(&loaded, &result, written, Detail::of(args.json, args.all))?;

@@ -1,6 +1,7 @@
 //! The result of `squall hunt`, as text and as JSON.
 
 use std::fmt::Write as _;
+use std::path::Path;
 
 use bugs::hunt::{Bug, Cause, Changed, Hunt, Unjudged, is_hunted};
 use bugs::regressions::{Failing, Recheck, Review};
@@ -92,9 +93,12 @@ impl Report<'_> {
         let mut doubts: Vec<String> = stale.filter_map(|(name, state)| recheck_note(name, state)).collect();
         let has_kept = !(self.kept.others.is_empty() && self.kept.failing.is_empty());
         if self.found.runs == 0 && self.stopped.is_none() && !has_kept {
-            doubts.push(
-                "there is no saved run either, so this hunt has tested nothing; remove --runs 0".into(),
-            );
+            let file = Path::new(self.name).with_extension("capsules");
+            doubts.push(if self.loaded.overrides.iter().any(|line| !line.starts_with("run.limits.")) {
+                "saved runs count only without --set, so this hunt has tested nothing; change the file instead".into()
+            } else {
+                format!("there is no saved run in {}, so this hunt has tested nothing; remove --runs 0", file.display())
+            });
         }
         doubts.extend(self.found.doubts(&self.loaded.scenario));
         doubts

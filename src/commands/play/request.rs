@@ -85,7 +85,7 @@ fn play(world: &World, from: Option<Time>) -> Result<String, Refusal> {
     let (recording, annotations) = whole
         .window(loaded, &outcome, from)
         .ok_or_else(|| "the player shows runs of at most 1,000 nodes with at least one event".to_string())?;
-    let caveats = outcome.caveat_sentences();
+    let caveats = outcome.caveat_sentences(&loaded.scenario);
     let notes = [loaded.notes.clone(), outcome.unapplied(loaded)].concat();
     let teaching = for_player(loaded, Some(world), &outcome.record, &outcome.checks);
     let Outcome { record, checks, metrics, as_expected, .. } = outcome;

@@ -152,21 +152,21 @@ fn judge(capsule: &Capsule, outcome: &mut Outcome, dir: Option<&Path>) -> Result
 
 /// Prints the checks that decide the exit code, and the caveats.
 fn print_checks(capsule: &Capsule, outcome: &Outcome) {
-    let is_open = outcome.verdict() == "unknown" && !outcome.as_expected;
+    let is_open = !outcome.as_expected;
     let has_limit = outcome.checks.iter().any(|check| check.name == CHECK);
     for CheckResult { name, verdict, detail } in &outcome.checks {
         if verdict.is_fail() || name == CHECK || name == NEARBY {
             say!("squall: {name}: {detail}");
-        } else if verdict.is_unknown() && is_open && !has_limit {
+        } else if verdict.is_unknown() && is_open && !has_limit && outcome.verdict() != "fail" {
             say!("squall: {name} has no verdict: {detail}");
         } else if Some(name) == capsule.check.as_ref() {
             say!("squall: {name} does not fail in this run: {detail}");
         }
     }
-    let caveats = if is_open && !has_limit {
-        outcome.caveat_sentences()
-    } else {
+    let caveats = if is_open && has_limit {
         outcome.caveats.iter().map(ToString::to_string).collect()
+    } else {
+        outcome.caveat_sentences(&capsule.loaded.scenario)
     };
     caveats.iter().for_each(|caveat| say!("squall: caveat: {caveat}"));
 }
@@ -256,7 +256,10 @@ fn verify_folder(args: &ReplayArgs, dir: &Path) -> Result<u8, CliError> {
     if !found.differences.is_empty() {
         return Ok(3);
     }
-    Ok(u8::from(campaign.is_stopped()))
+    if found.unexpected > 0 {
+        say!("squall: {} of these runs have an unexpected result; --seed N replays one", found.unexpected);
+    }
+    Ok(u8::from(campaign.is_stopped() || found.unexpected > 0))
 }
 
 fn summary(found: &VerifyResult) -> String {

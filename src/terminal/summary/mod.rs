@@ -45,7 +45,7 @@ pub fn summary(loaded: &ValidScenario, outcome: &Outcome, options: &SummaryOptio
             metrics(loaded, outcome, options.all_metrics),
             marks(loaded, outcome),
         ],
-        caveats: outcome.caveat_sentences(),
+        caveats: outcome.caveat_sentences(&loaded.scenario),
         next: Vec::new(),
     };
     // Skip the hints from the file's header comment if the scenario was modified, because they may not apply.

@@ -477,7 +477,7 @@ fn validate_checks(scenario: &Scenario) -> Result<(), InvalidSetting> {
         {
             return plain(
                 path,
-                "the run ends sooner than this after the last fault; lengthen `recovery` or `quiet_period`",
+                "the run ends sooner than this after `run.duration`, when all faults heal; lengthen `recovery` or `quiet_period`",
             );
         }
         if *check == CheckSpec::Linearizable

@@ -21,7 +21,9 @@ use sim_core::{Entry, Load, Peer, SimDuration, Target, Time};
 use crate::format::check_name;
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::format::warnings::{Warning, links};
-use crate::runner::verdicts::load_interval;
+use crate::runner::verdicts::doubts::FAULTS;
+use crate::runner::verdicts::faults::{is_left_to_chance, lack_of_effect};
+use crate::runner::verdicts::{CheckResult, load_interval};
 pub use fault_names::FaultNames;
 
 /// A fact that limits a result. Faults are indexes into the scenario's `faults`.
@@ -171,10 +173,20 @@ pub(crate) fn of_run(scenario: &Scenario, record: &Record, unfinished: Vec<Unfin
     caveats
 }
 
-/// Returns the sentence of each caveat, except those among the `reasons` of the checks.
-pub fn beside(caveats: &[Caveat], reasons: &[&str]) -> Vec<String> {
-    let is_new = |sentence: &String| !reasons.iter().any(|reason| reason.starts_with(sentence.as_str()));
-    caveats.iter().map(ToString::to_string).filter(is_new).collect()
+/// Returns the sentence of each caveat of a run that its `checks` do not state already.
+pub fn beside(scenario: &Scenario, caveats: &[Caveat], checks: &[CheckResult]) -> Vec<String> {
+    let notable = caveats.iter().filter_map(|caveat| caveat.clone().without_chance_faults(scenario));
+    unstated(&Vec::from_iter(notable), checks)
+}
+
+/// Like [`beside`], for a stored run without its scenario.
+pub fn unstated(caveats: &[Caveat], checks: &[CheckResult]) -> Vec<String> {
+    let names_faults = checks.iter().any(|check| check.name == FAULTS);
+    let is_stated = |caveat: &&Caveat| match caveat {
+        Caveat::FaultNeverInjected { .. } | Caveat::FaultWithoutEffect { .. } => names_faults,
+        _ => checks.iter().any(|check| check.detail == caveat.to_string()),
+    };
+    caveats.iter().filter(|caveat| !is_stated(caveat)).map(ToString::to_string).collect()
 }
 
 pub(crate) fn of_escapes(record: &Record) -> Vec<Caveat> {
@@ -258,9 +270,10 @@ fn of_faults(scenario: &Scenario, record: &Record) -> impl Iterator<Item = Cavea
     let injections = |line: usize| by_line[line].iter();
     let (idle, injected): (Vec<usize>, Vec<usize>) =
         (0..scenario.faults.len()).partition(|line| injections(*line).next().is_none());
-    let is_inert = |line: &usize| injections(*line).all(|fault| fault.no_effect.is_some());
+    let lack = lack_of_effect(scenario, record);
+    let is_inert = |line: &usize| injections(*line).all(|fault| lack(fault).is_some());
     let faults: Vec<usize> = injected.into_iter().filter(is_inert).collect();
-    let reason = faults.first().and_then(|line| injections(*line).next()?.no_effect.clone());
+    let reason = faults.first().and_then(|line| lack(injections(*line).next()?));
     [
         (!idle.is_empty())
             .then(|| Caveat::FaultNeverInjected { faults: idle, names: FaultNames::of(scenario) }),
@@ -411,6 +424,18 @@ impl Caveat {
             | Caveat::DurationIgnored { faults } => Some(faults),
             _ => None,
         }
+    }
+
+    /// Drops the faults that are left to chance, which some runs lack by design. Returns `None` if the caveat was only
+    /// about their absence.
+    pub(crate) fn without_chance_faults(mut self, scenario: &Scenario) -> Option<Caveat> {
+        if let Caveat::FaultNeverInjected { faults, .. } | Caveat::FaultWithoutEffect { faults, .. } =
+            &mut self
+        {
+            faults.retain(|index| !scenario.faults.get(*index).is_some_and(is_left_to_chance));
+            faults.first()?;
+        }
+        Some(self)
     }
 
     /// Drops the faults from index `count` on. Returns `None` if the caveat was only about those.

@@ -1,13 +1,14 @@
 //! Withdraws the passes that a doubt could reverse.
 
 use checks::consistency::vacuity;
+use checks::metric::declaration::Kind;
 use checks::metric::{self, Metrics};
 use checks::verdict::Verdict;
 use sim_core::records::Record;
 use sim_core::types::number::whole;
 
 use super::{CheckResult, evidence, faults};
-use crate::format::schema::{CheckSpec, Scenario};
+use crate::format::schema::{CheckClass, CheckSpec, Scenario};
 use crate::runner::caveats::Caveat;
 
 /// Name of the undecided check of a run that has not tested its faults.
@@ -36,6 +37,10 @@ pub(crate) fn weigh(
                     "{}, but closed-loop clients were blocked and sent nothing",
                     result.detail
                 ));
+            }
+            CheckSpec::Latency { share, .. } if hides_failures(scenario, metrics, share.get()) => {
+                let advice = "but it leaves out too many operations without a result; add `Available`, or use `Objective`";
+                result.withdraw(format!("{}, {advice}", result.detail));
             }
             CheckSpec::Metric(name, ..) if lost > 0.0 && metric::is_delivery_time(name) => {
                 result.detail += &format!("; it leaves out lost work: {}", whole(lost as u64));
@@ -68,7 +73,8 @@ pub(crate) fn withdraw(
     }
     let singly: Vec<Caveat> = caveats.iter().flat_map(Caveat::split).collect();
     let untested = faults::untested(scenario, singly.iter().map(|caveat| (caveat, 1)), 1);
-    let of_faults = untested.first().map(about_faults);
+    let of_faults =
+        (!untested.is_empty()).then(|| Vec::from_iter(untested.iter().map(about_faults)).join(". "));
     let of_programs =
         caveats.iter().find(|caveat| matches!(caveat, Caveat::NotReady { .. } | Caveat::Untested { .. }));
     for (name, doubt) in [(FAULTS, of_faults), (EVIDENCE, of_programs.map(ToString::to_string))] {
@@ -93,7 +99,7 @@ pub fn about_faults(caveat: &Caveat) -> String {
 /// Returns the names of the checks that have found nothing to judge. Other undecided checks may hide a failure.
 pub(crate) fn vacuous(
     scenario: &Scenario,
-    record: &Record,
+    (record, metrics): (&Record, &Metrics),
     results: &[CheckResult],
     caveats: &[Caveat],
 ) -> Vec<String> {
@@ -104,10 +110,30 @@ pub(crate) fn vacuous(
             vacuity::observations(&record.history).next().is_none()
                 || vacuity::linearizability_vacuity(&record.history).is_some()
         }
-        _ => !(is_behind && check.is_aggregate()),
+        CheckSpec::Metric(name, ..) => !is_behind && !metrics.contains_key(name),
+        _ => match check.class() {
+            CheckClass::Values | CheckClass::State | CheckClass::Marks => true,
+            CheckClass::Effects | CheckClass::Objective => !is_behind,
+            // The run may have ended during a stall, and the reasons of a custom check are its own.
+            CheckClass::Progress | CheckClass::Metric | CheckClass::Custom { .. } => false,
+        },
     };
     let undecided = scenario.all_checks().zip(results).filter(|(_, result)| result.verdict.is_unknown());
     undecided.filter(|(check, _)| is_vacuous(check)).map(|(_, result)| result.name.clone()).collect()
+}
+
+/// Returns whether the latency of the successes says too little, and no check judges the other operations. One that has
+/// timed out may be beyond any limit.
+fn hides_failures(scenario: &Scenario, metrics: &Metrics, share: f64) -> bool {
+    let judges_failures = |check: &CheckSpec| match check {
+        CheckSpec::Metric(name, ..) => metric::kind(name) == Some(Kind::Availability),
+        CheckSpec::Latency { .. } => false,
+        _ => check.class() == CheckClass::Objective,
+    };
+    let count = |name: &str| metrics.get(name).copied().unwrap_or(0.0);
+    let (ok, timed_out) = (count("operations_ok"), count("operations_unknown"));
+    !scenario.all_checks().any(judges_failures)
+        && (timed_out > (1.0 - share) * (ok + timed_out) || count("availability") < 0.5)
 }
 
 /// Returns whether a check takes the operations for a fair sample of the run, up to its end.

@@ -1,9 +1,12 @@
 //! Finds the faults that a run, or every run of a campaign, has left untested.
 
+use std::cell::LazyCell;
+
 use sim_core::faults::{Fault, PlannedFault, Trigger};
+use sim_core::records::{Injection, Record};
 use sim_core::{Distribution, Ratio};
 
-use crate::format::schema::Scenario;
+use crate::format::schema::{CheckClass, Scenario};
 use crate::runner::caveats::Caveat;
 
 /// Number of runs of which one must inject even a fault that is left to chance.
@@ -35,7 +38,6 @@ pub(crate) fn untested<'c>(
         let Some(&index) = faults.first().filter(|index| **index < misses.len()) else { continue };
         match caveat {
             Caveat::FaultNeverInjected { .. } => misses[index].never_injected += count,
-            _ if is_passed_by_immunity(&scenario.faults[index].fault) => continue,
             _ => misses[index].without_effect += count,
         }
         misses[index].caveats.push(caveat);
@@ -56,13 +58,37 @@ pub(crate) fn untested<'c>(
     doubts
 }
 
-/// A system that ignores its clock has passed the test of a wrong one.
-fn is_passed_by_immunity(fault: &Fault) -> bool {
-    matches!(fault, Fault::ClockForward(_) | Fault::ClockBack(_) | Fault::ClockDrift { .. })
+/// Returns a function that says why an injection of one of the scenario's faults has tested nothing.
+pub(crate) fn lack_of_effect<'r>(
+    scenario: &'r Scenario,
+    record: &'r Record,
+) -> impl Fn(&Injection) -> Option<String> + 'r {
+    let last_operation = LazyCell::new(|| record.history.entries.iter().map(|entry| entry.completed).max());
+    let judges_only_operations = scenario.all_checks().next().is_some()
+        && scenario.all_checks().all(|check| check.class() == CheckClass::Objective);
+    // Real code that serves its clients without a message to a peer has passed the test of its network.
+    let is_real_cluster = scenario.model.external().is_some() && record.node_count > 1;
+    move |injection| {
+        let is_late = || last_operation.is_some_and(|last| last < injection.at);
+        let is_immune = match scenario.faults[injection.line].fault {
+            Fault::ClockForward(_) | Fault::ClockBack(_) | Fault::ClockDrift { .. } => true,
+            Fault::Partition { .. }
+            | Fault::Delay(_)
+            | Fault::Duplicate(_)
+            | Fault::Reorder { .. }
+            | Fault::Loss(_) => is_real_cluster && last_operation.is_some() && !is_late(),
+            _ => false,
+        };
+        match &injection.no_effect {
+            Some(_) if is_immune => None,
+            None if judges_only_operations && is_late() => Some("no operation came after it".into()),
+            reason => reason.clone(),
+        }
+    }
 }
 
 /// Returns whether the seed decides if a run has the fault at all.
-pub(super) fn is_left_to_chance(fault: &PlannedFault) -> bool {
+pub(crate) fn is_left_to_chance(fault: &PlannedFault) -> bool {
     fault.probability != Ratio::ONE
         || match &fault.when {
             Trigger::Randomly { .. } | Trigger::Chance { .. } => true,

@@ -36,15 +36,18 @@ fn try_end(
     }
     let overrides: Vec<String> =
         moved.iter().map(|number| format!("{}={}", number.path, end(number))).collect();
-    // An end that the scenario's other settings rule out cannot be the real value.
-    let Ok(mut other) = loaded.with(&overrides) else { return false };
-    other.scenario.demonstrates.clone_from(&loaded.scenario.demonstrates);
-    other.needs_evidence = false;
-    let other = RunRequest::new(&other, outcome.record.seed).pulse(&SHARED_PULSE).summary_only().attempt();
+    let there = match loaded.with_stored(&overrides) {
+        Ok(mut other) => {
+            other.scenario.demonstrates.clone_from(&loaded.scenario.demonstrates);
+            other.needs_evidence = false;
+            RunRequest::new(&other, outcome.record.seed).pulse(&SHARED_PULSE).summary_only().attempt().checks
+        }
+        Err(_) => super::undecided(&loaded.scenario, "the scenario is invalid"),
+    };
     let values: Vec<String> = moved.iter().map(|number| format!("{}={}", number.name, end(number))).collect();
     let values = values.join(" and ");
     let mut has_withdrawn = false;
-    for (check, there) in outcome.checks.iter_mut().zip(&other.checks) {
+    for (check, there) in outcome.checks.iter_mut().zip(&there) {
         if is_open(&check.name, &check.verdict) && check.verdict.word() != there.verdict.word() {
             let (here, there) = (&check.detail, &there.detail);
             check.withdraw(format!("{here}, but with {values}: {there}; measure the real value, and set it"));
