@@ -110,7 +110,11 @@ pub fn check_capsule<M: Model>(text: &str) {
             describe_failure(&nearby, &failure),
             nearby.to_text(),
         ),
-        state => recheck_note("the capsule", &state).iter().for_each(|note| panic!("{name}\n  {note}")),
+        state => {
+            if let Some(note) = recheck_note("the capsule", &state) {
+                panic!("{name}\n  {note}");
+            }
+        }
     }
 }
 

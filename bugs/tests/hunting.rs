@@ -128,7 +128,7 @@ fn the_changed_settings_repeat_a_failure() {
             seen.insert(setting);
             set.push(if from.is_some() { format!("{setting}={to}") } else { format!("{setting}+={to}") });
         }
-        let changed = ValidScenario::parse(&loaded.name, &loaded.text, &set)
+        let changed = ValidScenario::stored(&loaded.name, &loaded.text, &set)
             .unwrap_or_else(|reason| panic!("{reason}"));
         let again = run(&changed, bug.capsule.seed, &RunOptions::default()).record.fingerprint;
         assert_eq!(Some(again), bug.capsule.fingerprint, "{set:?}");
@@ -165,7 +165,7 @@ fn most_runs_have_less_load_and_the_number_of_threads_changes_nothing() {
     let loaded = light(&[]);
     let [one, three] = [1, 3].map(|jobs| with_jobs(jobs, || rounds(&loaded, None, false, 2)));
     assert_eq!(serde_json::to_value(&one).expect("JSON"), serde_json::to_value(&three).expect("JSON"));
-    assert!(one.bugs.is_empty() && one.unjudged.is_empty(), "{:?} {:?}", one.bugs, one.unjudged);
+    assert!(one.verdict(&loaded.scenario) == "pass", "{:?} {:?}", one.bugs, one.unjudged);
     let (cut, faulty) = (one.changed["clients[0].workload.keys"], one.changed["faults"]);
     assert!(faulty / 2 < cut && cut < faulty, "{cut} of {faulty} runs with faults have less load");
 }

@@ -32,7 +32,7 @@ fn replayed(small: &Shrunk) -> Outcome {
     let again = run(&read.loaded, read.seed, &RunOptions::default());
     assert_eq!(Some(again.record.fingerprint), read.fingerprint, "{text}");
     assert_eq!(again.record, small.outcome.record, "{text}");
-    assert!(again.as_expected, "the failure is what the small scenario expects: {text}");
+    assert!(!again.as_expected, "a saved failure is never expected: {text}");
     assert!(again.checks.iter().any(|check| check.name == small.check && check.verdict.is_fail()), "{text}");
     again
 }

@@ -217,11 +217,13 @@ impl External for Program {
                 "no node reported a \"vote\" with the check \"raft-rules\", so those rules are untested";
             doubts.push(("no rules", reason.into()));
         }
+        // One further node runs Maelstrom's services.
+        let nodes = record.node_count as usize - 1;
         let mut asked = record.history.entries.iter().filter_map(|entry| entry.answered_by);
         let is_shared = !matches!(self.workload, MaelstromWorkload::Echo | MaelstromWorkload::Election);
-        if let Some(only) = asked.next().filter(|_| is_shared && record.node_count > 1)
+        if let Some(only) = asked.next().filter(|_| is_shared && nodes > 1)
             && record.history.entries.iter().all(|entry| entry.answered_by.is_none_or(|node| node == only))
-            && record.clients.len() < record.node_count as usize
+            && record.clients.len() < nodes
         {
             let node = record.name_of(only);
             let reason =

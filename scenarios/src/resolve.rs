@@ -44,7 +44,7 @@ fn not_a_scenario(name: &str, scenarios: &[String]) -> ScenarioError {
 /// Loads a capsule's scenario with overrides, keeping the capsule's seed.
 fn from_capsule(name: &str, capsule: &Capsule, overrides: &[String]) -> Result<ValidScenario, ScenarioError> {
     let scenario =
-        ValidScenario::stored(name, &capsule.loaded.text, overrides)?.as_change_of(&capsule.loaded)?;
+        ValidScenario::stored(name, &capsule.loaded.text, overrides)?.into_change_of(&capsule.loaded)?;
     let saved_failure = capsule.loaded.saved_failure.clone();
     Ok(ValidScenario { seed: Some(capsule.seed), is_capsule: true, saved_failure, ..scenario })
 }

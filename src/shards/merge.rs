@@ -346,7 +346,9 @@ fn merge_comparison(
     let rest = plan.seeds.end..plan.until(&worlds);
     worlds.add(collector.runs(&job.hashes, |part| plan.seeds_of(part, rest.clone()))?);
     let study = Study::of_shards(job.scenarios.clone(), job.overrides.clone(), vary, plan);
-    Ok(MergedResult::Comparison(Box::new(study.judge(worlds))))
+    let mut findings = study.judge(worlds);
+    findings.settle(&|loaded, outcome| drop(bugs::regressions::settle(loaded, outcome)));
+    Ok(MergedResult::Comparison(Box::new(findings)))
 }
 
 fn merge_sweep(

@@ -125,7 +125,7 @@ impl Looks {
             return 0.0;
         }
         let count = values.len() as f64;
-        let cubes: f64 = values.iter().map(|value| (value - mean).abs().powi(3)).sum();
+        let cubes: f64 = values.iter().map(|value| libm::pow((value - mean).abs(), 3.0)).sum();
         let size = cubes / (variance * (count - 1.0));
         let t = t_distribution::quantile(1.0 - self.level(), count - 1.0);
         let shift = t * t * size / (2.0 * count);

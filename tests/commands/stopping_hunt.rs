@@ -21,7 +21,8 @@ fn a_hunt_without_runs_says_why() {
         out(&hunt(&dir, "--max-time 0s")),
         "quorum/r1w1-stale: no new runs, because the time of --max-time ran out first\n"
     );
-    assert_eq!(out(&hunt(&dir, "--runs 0")), "quorum/r1w1-stale: no new runs, because --runs is 0\n");
+    let without_runs = out(&hunt(&dir, "--runs 0"));
+    assert!(without_runs.starts_with("quorum/r1w1-stale: no new runs, because --runs is 0\nno verdict: "));
     assert_eq!(json(&hunt(&dir, "--max-time 0s --json"))["stopped"], true);
     assert_eq!(json(&hunt(&dir, "--max-time 1h --runs 1 --json"))["stopped"], false);
 }

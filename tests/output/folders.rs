@@ -323,17 +323,20 @@ fn a_folder_repeats_itself() {
     };
     let run = ["run", "solo/restart", "--set", SHORT, "--seed", "5"];
     let commands: Vec<&[&str]> = vec![&run, EXPLORE, COMPARE, SWEEP, METASTABLE];
+    let mut codes = Vec::new();
     for arguments in &commands {
         let arguments = to_owned(arguments);
         let all: Vec<&str> = arguments.iter().map(String::as_str).collect();
-        assert!(code(&into(&all, &dir.join(all[0]))) < 2);
+        codes.push(code(&into(&all, &dir.join(all[0]))));
     }
     std::fs::write(&file, text.replace("nodes:", "nodse:")).expect("changed");
+    assert!(codes.iter().all(|code| *code < 2), "{codes:?}");
     for arguments in commands {
         let out_dir = dir.join(arguments[0]).to_string_lossy().into_owned();
         let output = squall(&["replay", &out_dir]);
         let printed = out(&output) + &err(&output);
-        assert_eq!(code(&output), 0, "{}: {printed}", arguments[0]);
+        let expected = if arguments[0] == "run" { codes[0] } else { 0 };
+        assert_eq!(code(&output), expected, "{}: {printed}", arguments[0]);
         assert!(
             printed.contains("all match the stored ones") || printed.contains("matches the stored one"),
             "{printed}"

@@ -24,7 +24,7 @@ fn is_kept(dir: &Path, option: &str) {
     assert!(operations > 0 && checks.iter().all(|check| check["verdict"].get("Unknown").is_some()));
     for history in [dir.to_path_buf(), dir.join("history.jsonl")] {
         let judged = squall(&["check", text(&history), "--model", "key-value"]);
-        assert_eq!(code(&judged), 0, "{}", err(&judged));
+        assert_eq!(code(&judged), 1, "{}", err(&judged));
         let message = err(&judged);
         assert!(
             message.contains("cut short: stopped at")

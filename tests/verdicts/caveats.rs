@@ -89,7 +89,7 @@ fn complaint(number: usize) -> Option<String> {
             .then(|| format!("{line} is not refused: {text}"));
     }
     let follows = |start: &str| text.split(start).skip(1).any(|rest| rest.contains(words));
-    if !["caveat: ", "UNKNOWN", "UNDECIDED"].into_iter().any(follows) {
+    if !["caveat: ", "UNKNOWN", "UNDECIDED", "no verdict"].into_iter().any(follows) {
         return Some(format!("{line}: no {kind} in the text: {text}"));
     }
     if forms > Forms::Text && !kinds(&document(&line)).contains(&kind) {

@@ -123,8 +123,8 @@ fn a_fault_after_the_last_operation_tests_no_availability() {
 fn the_latency_of_a_few_successes_is_no_pass() {
     let run = format!("run {SERVICE} --set faults=[] --set checks=[Latency(share:90%,below:1s)]");
     let failing = |share| format!("{run} --set model.Service.services.api.steps=[Fail({share})]");
-    check(&failing("20%"), ("pass", 0));
-    check(&failing("80%"), ("unknown", 1));
+    check(&failing("2%"), ("pass", 0));
+    check(&failing("30%"), ("unknown", 1));
 }
 
 #[test]
@@ -135,4 +135,24 @@ fn a_fault_that_is_left_to_chance_needs_no_caveat() {
         ));
         assert!(output.status.success() && !said(&output).contains("caveat"), "{}", said(&output));
     }
+}
+
+#[test]
+fn a_trigger_that_is_far_too_rare_is_not_left_to_chance() {
+    let run = format!("run {SERVICE} --set faults+=(when:Randomly(rate:1/h),fault:Pause)");
+    assert_says(&run, 1, "faults[1] was never injected");
+}
+
+#[test]
+fn writes_of_one_value_test_no_consistency() {
+    let run = "run solo/restart --set checks=[Linearizable] --set clients[0].workload.values=Below";
+    assert_says(&format!("{run}(1)"), 1, "all writes have the same value");
+    check(&format!("{run}(2)"), ("pass", 0));
+}
+
+#[test]
+fn a_gate_refuses_a_candidate_that_is_not_tested_alike() {
+    let compare = format!("compare {SERVICE} --gate availability>=-1% --change");
+    assert_says(&format!("{compare} api.workers=2"), 2, "changes nothing");
+    assert_says(&format!("{compare} faults=[]"), 2, "fewer faults");
 }

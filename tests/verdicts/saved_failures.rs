@@ -69,6 +69,7 @@ fn a_change_of_timing_is_no_cure() {
     let home = Home::new("timing");
     home.save("bug.capsule", SCENARIO, "");
     home.says("run bug.capsule --set faults[0].when=At(489ms)", 1, "a nearby one still fails");
+    home.says("compare bug.capsule --change faults[0].when=At(489ms) --seeds 6", 1, "does not cure");
 }
 
 #[test]

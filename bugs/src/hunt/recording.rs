@@ -50,7 +50,12 @@ impl Hunt {
         // A hunt lowers the load, so the evidence of its runs adds up. Only a run without any has no verdict.
         let without_evidence = |check: &CheckResult| {
             let mut doubts = outcome.caveats.iter().filter(|caveat| caveat.concerns(&check.name));
-            doubts.find(|doubt| matches!(doubt, Caveat::NoReadAfterWrite | Caveat::NoSuccess { .. }))
+            doubts.find(|doubt| {
+                matches!(
+                    doubt,
+                    Caveat::NoReadAfterWrite | Caveat::EqualValues { .. } | Caveat::NoSuccess { .. }
+                )
+            })
         };
         let is_unknown =
             |check: &CheckResult| check.verdict.is_unknown() || without_evidence(check).is_some();

@@ -27,7 +27,7 @@ use scenarios::runner::{CheckResult, Outcome, attempt, panics};
 
 use crate::safety::judges;
 pub use nearby::{Recheck, failing_nearby, failure_of, recheck};
-pub use settle::{NEARBY, settle, settle_exploration};
+pub use settle::{settle, settle_exploration};
 
 /// File extension of regression files.
 const EXTENSION: &str = "capsules";

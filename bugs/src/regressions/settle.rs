@@ -4,14 +4,12 @@ use checks::verdict::Verdict;
 use scenarios::explore::Exploration;
 use scenarios::format::capsule::Capsule;
 use scenarios::format::validated::ValidScenario;
+use scenarios::runner::verdicts::doubts::NEARBY;
 use scenarios::runner::{CheckResult, Outcome, attempt};
 use sim_core::types::number::counted;
 
 use super::nearby::{Recheck, confirm_pass};
 use super::saved_run::rerun;
-
-/// Name of the check that has the result of the runs near a saved one.
-pub const NEARBY: &str = "nearby runs";
 
 /// Judges `outcome` by the runs near it, if it is the run of a saved failure and nothing fails in it. Almost any change
 /// ends a rare failure, so the run alone shows no fix. Returns a nearby run that still fails.

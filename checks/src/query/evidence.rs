@@ -132,7 +132,11 @@ pub(super) fn of_workload(
 ) -> Option<&'static str> {
     match workload {
         Workload::CounterBounds | Workload::LongFork | Workload::WriteSkew => named.order_vacuity(),
-        Workload::Staleness => freshness_vacuity(named.history),
+        Workload::Staleness => freshness_vacuity(named.history).or_else(|| {
+            let writes = named.history.entries.iter().filter(|entry| !entry.operation.call.is_read_only());
+            let allows_all = bounds.age.is_none() && bounds.versions > Some(writes.count() as u64);
+            allows_all.then_some("--versions exceeds the number of writes; lower it, or write more")
+        }),
         Workload::Bank if is_idle(named.history) => {
             let has_transfers =
                 named.history.entries.iter().any(|entry| !entry.operation.call.is_read_only());

@@ -87,7 +87,6 @@ impl RunSummary {
             fingerprint: self.fingerprint.clone(),
             verdict: self.verdict.clone(),
             as_expected: self.as_expected,
-            untested: self.untested.clone(),
             metrics: self.metrics.clone(),
             panic: self.panic.clone(),
             limit: self.limit.clone(),

@@ -6,7 +6,6 @@ pub mod capsule;
 pub mod check_name;
 pub mod error;
 pub mod escape;
-pub(crate) mod expectation;
 pub mod header_comment;
 pub mod homework;
 pub mod ignored;

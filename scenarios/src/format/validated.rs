@@ -91,7 +91,7 @@ impl ValidScenario {
 
     /// Loads the scenario again with more overrides, which are new input.
     pub fn with(&self, overrides: &[String]) -> Result<ValidScenario, ScenarioError> {
-        self.with_stored(overrides)?.as_change_of(self)
+        self.with_stored(overrides)?.into_change_of(self)
     }
 
     /// Like `with`, for overrides from stored data.
@@ -100,7 +100,7 @@ impl ValidScenario {
     }
 
     /// Refuses a setting without effect that `stored` did not have.
-    pub(crate) fn as_change_of(self, stored: &ValidScenario) -> Result<ValidScenario, ScenarioError> {
+    pub(crate) fn into_change_of(self, stored: &ValidScenario) -> Result<ValidScenario, ScenarioError> {
         ignored::refuse_new(&self, Some(stored))?;
         Ok(self)
     }

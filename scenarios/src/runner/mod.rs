@@ -39,12 +39,12 @@ use sim_core::records::Abort;
 use sim_core::records::terminology::Roles;
 use sim_core::{Peer, Time};
 
-use crate::format::expectation::format_range;
 use crate::format::limits;
 use crate::format::schema::{CheckSpec, Expect, Scenario};
 use crate::format::validated::ValidScenario;
 use caveats::Caveat;
 use panics::Panic;
+use verdicts::expectation::format_range;
 
 pub use sim_core::records::{Injection, Record};
 

@@ -224,8 +224,7 @@ pub fn run(args: &CheckArgs) -> Result<ExitCode, CliError> {
     let (mut documents, mut models) =
         (Vec::new(), BTreeSet::from_iter(named.iter().map(|item| item.model.clone())));
     let mut stems = BTreeSet::new();
-    for file in &args.files {
-        let file = &store::history_of(file);
+    for file in &Vec::from_iter(args.files.iter().flat_map(|path| store::histories_of(path))) {
         let mut timings = Timings::default();
         match check_file(file, args, named.as_ref(), &mut timings) {
             Ok(outcome) => {

@@ -77,11 +77,23 @@ impl Store {
     }
 }
 
-/// Returns the history file in the folder `path` or its `latest` subfolder. Returns `path` unchanged if there is none.
-pub fn history_of(path: &Path) -> PathBuf {
+/// Returns the history file in the folder `path` or its `latest` subfolder, and those beside it with names such as
+/// `history-2.edn`. Returns `path` unchanged if there is none.
+pub fn histories_of(path: &Path) -> Vec<PathBuf> {
     let folders = [path.to_path_buf(), path.join("latest")];
     let mut files = folders.iter().flat_map(|folder| HISTORIES.map(|name| folder.join(name)));
-    files.find(|file| file.is_file()).unwrap_or_else(|| path.to_path_buf())
+    let Some(main) = files.find(|file| file.is_file()) else { return vec![path.to_path_buf()] };
+    let is_another = |file: &PathBuf| {
+        let stem = file.file_stem().unwrap_or_default().to_string_lossy();
+        stem.starts_with("history")
+            && !stem.contains('.')
+            && *file != main
+            && file.extension() == main.extension()
+    };
+    let beside = main.parent().and_then(|folder| folder.read_dir().ok()).into_iter().flatten().flatten();
+    let mut others: Vec<PathBuf> = beside.map(|entry| entry.path()).filter(is_another).collect();
+    others.sort();
+    [vec![main], others].concat()
 }
 
 fn maelstrom_workload(name: &str) -> Option<&'static str> {

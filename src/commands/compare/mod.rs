@@ -108,13 +108,14 @@ pub fn compare(args: &CompareArgs) -> Result<ExitCode, CliError> {
         campaign.close()?;
         return campaign::end_shard(folder, &Manifest::of_comparison(&study), found.stopped);
     }
-    let findings = match meter.follow(|| study.run(&mut campaign)) {
+    let mut findings = match meter.follow(|| study.run(&mut campaign)) {
         Ok(findings) => findings,
         Err(error) => {
             campaign.close()?;
             return Err(error.into());
         }
     };
+    findings.settle(&|loaded, outcome| drop(bugs::regressions::settle(loaded, outcome)));
     let written =
         campaign::finish(&mut campaign, folder.as_ref(), |item| write_result(item, &findings, args.slides));
     if let Some(file) = &junit {

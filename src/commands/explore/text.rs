@@ -12,6 +12,7 @@ use scenarios::format::limits::CHECK;
 use scenarios::format::schema::Expect;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::replay::command;
+use scenarios::runner::verdicts::doubts::FAULTS;
 use sim_core::types::number::{counted, mean_with_interval};
 
 use crate::terminal::phrases;
@@ -55,7 +56,16 @@ pub fn verdicts(loaded: &ValidScenario, result: &Exploration, all: bool) -> Scre
         !failed.is_empty() && !failed.iter().any(|check| check.is_fail())
     };
     let open = result.runs.iter().filter(is_open).count();
-    let undecided_runs = if open == 0 { String::new() } else { format!(", {open} undecided") };
+    let lacks_only_faults = |run: &&SeedRun| {
+        run.result.as_ref().is_ok_and(|run| run.untested == [FAULTS] && run.failed.len() == 1)
+    };
+    let without_faults = result.runs.iter().filter(lacks_only_faults).count();
+    let counts = [(open - without_faults, "undecided"), (without_faults, "with an untested fault")];
+    let undecided_runs: String = counts
+        .iter()
+        .filter(|(count, _)| *count > 0)
+        .map(|(count, what)| format!(", {count} {what}"))
+        .collect();
     let expected = match result.verdict() {
         "unknown" if result.as_expected && !result.stopped => "no verdict: the scenario has no checks".into(),
         "unknown" if loaded.expects() == Expect::Holds => "no verdict".into(),

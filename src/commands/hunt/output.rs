@@ -289,8 +289,11 @@ impl Report<'_> {
                 Cause::Limit => "stopped at a limit",
                 _ => "no check could decide",
             };
-            let _ =
-                writeln!(text, "no verdict in {}: {reason}\n  run {first}: {detail}", counted(*runs, "run"));
+            let _ = writeln!(text, "no verdict in {}: {reason}", counted(*runs, "run"));
+            // The hunt's own faults leave some runs without evidence, so their advice is not for the user.
+            if self.all || *cause != Cause::Undecided || self.verdict() == "unknown" {
+                let _ = writeln!(text, "  run {first}: {detail}");
+            }
         }
         text
     }

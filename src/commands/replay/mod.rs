@@ -8,7 +8,6 @@ use std::io::Write;
 use std::path::Path;
 use std::process::ExitCode;
 
-use bugs::regressions::NEARBY;
 use bugs::verify::{VerifyResult, repeat};
 use clap::{Args, ValueHint};
 use scenarios::campaigns::Campaign;
@@ -19,6 +18,7 @@ use scenarios::format::limits::CHECK;
 use scenarios::runner::Outcome;
 use scenarios::runner::replay::{ReplayOptions, TraceFormat, chain, command, json, write_trace};
 use scenarios::runner::verdicts::CheckResult;
+use scenarios::runner::verdicts::doubts::NEARBY;
 use scenarios::traces::causal_history::past;
 use sim_core::{SimDuration, Time};
 

@@ -186,7 +186,9 @@ fn run_load_test(loaded: &ValidScenario, seed: u64, pulse: &Arc<ProgressHandle>,
 
 /// Runs a failure test. Its lost writes are those of its worst failure.
 fn run_failure_test(loaded: &ValidScenario, seed: u64, pulse: &Arc<ProgressHandle>) -> Outcome {
-    let mut outcome = RunRequest::new(loaded, seed).pulse(pulse).outcome();
+    // The audit of the advice has its own rules for evidence.
+    let loaded = ValidScenario { needs_evidence: false, ..loaded.clone() };
+    let mut outcome = RunRequest::new(&loaded, seed).pulse(pulse).outcome();
     if let Some((count, invoked)) = outcome.metrics.get_mut(LOST).zip(anomalies::invocations(&outcome.record))
     {
         let failures = failure_times(&outcome.record);

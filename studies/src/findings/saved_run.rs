@@ -7,12 +7,16 @@ use checks::stats::proportion::Proportion;
 use checks::verdict::Verdict;
 use scenarios::campaigns::failures::Failures;
 use scenarios::campaigns::{Candidate, RunKey, RunTable};
-use scenarios::runner::attempt;
+use scenarios::format::validated::ValidScenario;
 use scenarios::runner::verdicts::CheckResult;
+use scenarios::runner::verdicts::doubts::NEARBY;
+use scenarios::runner::{Outcome, attempt};
 use serde::Serialize;
 
 /// The label of the candidate with the overrides of `--change`.
 pub(crate) const AFTER: &str = "after";
+
+pub type Settle<'a> = &'a dyn Fn(&ValidScenario, &mut Outcome);
 
 pub struct SavedRun {
     seed: u64,
@@ -60,6 +64,10 @@ impl Rerun {
         self.checks.iter().filter(|check| check.verdict.is_fail())
     }
 
+    fn nearby(&self) -> Option<&CheckResult> {
+        self.checks.iter().find(|check| check.name == NEARBY)
+    }
+
     /// Returns `None` if the run did not fail `before`.
     fn effect(&self, before: &Rerun) -> Option<Effect> {
         before.failed().next()?;
@@ -71,7 +79,8 @@ impl Rerun {
             Effect::StillFails
         } else if self.failed().next().is_some() {
             Effect::FailsOtherwise
-        } else if before.failed().all(passes) {
+        } else if before.failed().all(passes) && self.nearby().is_none_or(|own| own.verdict == Verdict::Pass)
+        {
             Effect::Cured
         } else {
             Effect::Undecided
@@ -82,10 +91,16 @@ impl Rerun {
 impl SavedRun {
     /// Returns `None` unless all candidates have the seed of one saved run.
     pub fn of(candidates: &[Candidate]) -> Option<SavedRun> {
+        SavedRun::settled(candidates, &|_, _| {})
+    }
+
+    /// Like `of`. `settle` judges the run of a saved failure that is gone by the runs near it.
+    pub(crate) fn settled(candidates: &[Candidate], settle: Settle<'_>) -> Option<SavedRun> {
         let seed = candidates.first()?.loaded.seed;
         let seed = seed.filter(|_| candidates.iter().all(|candidate| candidate.loaded.seed == seed))?;
         let rerun = |Candidate { label, loaded }: &Candidate| {
-            let outcome = attempt(loaded, seed);
+            let mut outcome = attempt(loaded, seed);
+            settle(loaded, &mut outcome);
             let declared = loaded.scenario.all_checks().map(|check| check.name()).collect();
             Rerun { label: label.clone(), verdict: outcome.verdict(), checks: outcome.checks, declared }
         };
@@ -126,9 +141,10 @@ impl SavedRun {
                     format!("{change} does not cure {run}, which still fails: {}", failure?)
                 }
                 Effect::FailsOtherwise => format!("{change} makes {run} fail another check: {}", failure?),
-                Effect::Undecided => {
-                    format!("{change} leaves {run} undecided: {} has no verdict", check.subject())
-                }
+                Effect::Undecided => match own.nearby() {
+                    Some(nearby) => format!("{change} does not cure {run}: {}", nearby.detail),
+                    None => format!("{change} leaves {run} undecided: {} has no verdict", check.subject()),
+                },
                 Effect::Cured if rate.hits > 0 => format!(
                     "{change} cures {run}, but with other seeds {} still fails in {rate}",
                     check.subject()
@@ -171,7 +187,7 @@ impl SavedRun {
 
     /// Returns a caveat if too few other seeds fail to tell a cure from a change of timing.
     pub fn doubt(&self, baseline: usize, runs: &RunTable) -> Option<String> {
-        self.first_cure(baseline)?;
+        self.first_cure(baseline).filter(|cure| self.candidates[*cure].nearby().is_none())?;
         let check = FailureRate::Check(&self.candidates[baseline].failed().next()?.name);
         let rate = self.other_seeds(runs, check, baseline);
         (sign_test(rate.hits, 0) >= LEVEL).then(|| {

@@ -99,7 +99,7 @@ fn a_mistake_loses_points_by_the_name_of_its_rule() {
         );
     }
     let silent = solution("--only 1c silent");
-    assert!(silent["score"] == silent["max_score"] && silent["tests"][0]["caveats"].is_array(), "{silent}");
+    assert!(silent["score"] == 0.0 && silent.to_string().contains("those rules are untested"), "{silent}");
     let proxy = grade(&project, "starter/python/proxy_store.py", "--only 2a");
     assert_eq!(proxy["tests"][0]["failure"]["rule"], "bad message", "{proxy}");
 }

@@ -29,7 +29,7 @@ fn a_slow_start_costs_no_request() {
     let project =
         Project::with_script("slow", &format!("sleep 8; {INIT}\nwhile read -r line; do {COUNTER}; done"));
     for seeds in ["--seed 1", "--seeds 2"].iter().filter(|_| has_virtual_time()) {
-        let output = project.test(&format!("--availability total {seeds}"));
+        let output = project.test(&format!("--availability total --rate 20 {seeds}"));
         assert!(code(&output) == 0 && err(&output).contains("took 8.0 s to start"), "{}", out(&output));
     }
 }
@@ -133,7 +133,7 @@ fn a_kept_failure_whose_run_differs_is_searched_nearby() {
     let message = err(&project.squall("replay kept --bin sh --allow-programs"));
     let (_, command) = message.split_once("replay it with: squall ").expect(&message);
     assert!(message.contains("differs from the stored one"), "{message}");
-    assert_eq!(code(&project.squall(command.trim())), 1);
+    assert_eq!(code(&project.squall(command.lines().next().unwrap_or_default())), 1);
 }
 
 #[test]

@@ -64,7 +64,7 @@ fn a_worker_that_a_long_outage_stops_for_good_fails_and_a_slow_one_passes() {
     project.says("hunt file.ron --runs 12", &sets, 0, &["all judged"]);
     project.write("worker.sh", &worker(9999));
     project.says("hunt file.ron --runs 12 --first --out found", &sets, 1, &["eventually_done is stuck"]);
-    project.says("run found/command--main-eventually-done-is-stuck.capsule", &[], 0, &["commands FAIL"]);
+    project.says("run found/command--main-eventually-done-is-stuck.capsule", &[], 1, &["commands FAIL"]);
 }
 
 #[test]

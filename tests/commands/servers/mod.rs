@@ -340,7 +340,7 @@ fn a_server_that_is_not_ready_after_the_last_fault_fails_run_and_hunt() {
     assert_says(&project.squall("hunt file.ron --runs 1 --by seeds", &long), 1, "no recovery");
     for command in ["run file.ron", "explore file.ron --seeds 2"] {
         let output = project.squall(command, &[]);
-        assert!(out(&output).contains("caveat: n0 is not ready at the end"), "{}", out(&output));
+        assert_says(&output, 1, "n0 is not ready at the end");
     }
     locked("exit 1");
     assert_eq!(json(&project.squall("run file.ron --json", &long))["verdict"], "fail");

@@ -122,6 +122,10 @@ pub enum Caveat {
         #[serde(deserialize_with = "check_name::read_list")]
         checks: Vec<String>,
     },
+    /// These checks hold, but all writes have one value, so no read could tell them apart.
+    EqualValues {
+        checks: Vec<String>,
+    },
     /// A check holds for fewer operations than it needs to mean something.
     FewOperations {
         #[serde(deserialize_with = "check_name::read")]
@@ -294,6 +298,7 @@ impl Caveat {
         matches!(
             self,
             Caveat::NoReadAfterWrite
+                | Caveat::EqualValues { .. }
                 | Caveat::NoReadAfterFault { .. }
                 | Caveat::FewOperations { .. }
                 | Caveat::NoSuccess { .. }
@@ -308,7 +313,9 @@ impl Caveat {
         match self {
             Caveat::NoReadAfterWrite => name == CheckSpec::Linearizable.name(),
             Caveat::NothingToRecoverFrom => name == CheckSpec::Recovers(SimDuration::ZERO).name(),
-            Caveat::NoReadAfterFault { checks, .. } => checks.iter().any(|check| check == name),
+            Caveat::NoReadAfterFault { checks, .. } | Caveat::EqualValues { checks } => {
+                checks.iter().any(|check| check == name)
+            }
             Caveat::FewOperations { check, .. } | Caveat::NoSuccess { check } => check == name,
             _ => false,
         }
@@ -432,7 +439,9 @@ impl Caveat {
         if let Caveat::FaultNeverInjected { faults, .. } | Caveat::FaultWithoutEffect { faults, .. } =
             &mut self
         {
-            faults.retain(|index| !scenario.faults.get(*index).is_some_and(is_left_to_chance));
+            faults.retain(|index| {
+                !scenario.faults.get(*index).is_some_and(|fault| is_left_to_chance(scenario, fault))
+            });
             faults.first()?;
         }
         Some(self)

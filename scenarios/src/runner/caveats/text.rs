@@ -40,6 +40,9 @@ impl fmt::Display for Caveat {
                 f,
                 "no operation succeeded, so `{check}` has tested little; use milder faults, or raise `run.recovery`"
             ),
+            Caveat::EqualValues { .. } => f.write_str(
+                "all writes have the same value, so no read can look stale; set `values` to `Unique`",
+            ),
             Caveat::NothingToRecoverFrom => f.write_str(NOTHING_TO_RECOVER_FROM),
             Caveat::ClientsBlocked { longest_ns } => f.write_str(&blocked(*longest_ns)),
             Caveat::NoReadAfterWrite => f.write_str(NO_READ_AFTER_WRITE),

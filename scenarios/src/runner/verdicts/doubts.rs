@@ -1,7 +1,6 @@
 //! Withdraws the passes that a doubt could reverse.
 
 use checks::consistency::vacuity;
-use checks::metric::declaration::Kind;
 use checks::metric::{self, Metrics};
 use checks::verdict::Verdict;
 use sim_core::records::Record;
@@ -15,6 +14,12 @@ use crate::runner::caveats::Caveat;
 pub const FAULTS: &str = "faults";
 /// Name of the undecided check of a run that has left a program's own checks or its recovery untested.
 pub const EVIDENCE: &str = "program evidence";
+
+/// Name of the check that has the result of the runs near a saved failure.
+pub const NEARBY: &str = "nearby runs";
+
+/// The share of successes below which their latency alone is no pass.
+const SUCCESSES_MIN: f64 = 0.9;
 
 /// Qualifies the passes that leave out some of the work, and adds a caveat for each that has too little evidence.
 pub(crate) fn weigh(
@@ -122,18 +127,13 @@ pub(crate) fn vacuous(
     undecided.filter(|(check, _)| is_vacuous(check)).map(|(_, result)| result.name.clone()).collect()
 }
 
-/// Returns whether the latency of the successes says too little, and no check judges the other operations. One that has
+/// Returns whether the latency of the successes says too little, and the scenario checks nothing else. An operation that has
 /// timed out may be beyond any limit.
 fn hides_failures(scenario: &Scenario, metrics: &Metrics, share: f64) -> bool {
-    let judges_failures = |check: &CheckSpec| match check {
-        CheckSpec::Metric(name, ..) => metric::kind(name) == Some(Kind::Availability),
-        CheckSpec::Latency { .. } => false,
-        _ => check.class() == CheckClass::Objective,
-    };
     let count = |name: &str| metrics.get(name).copied().unwrap_or(0.0);
     let (ok, timed_out) = (count("operations_ok"), count("operations_unknown"));
-    !scenario.all_checks().any(judges_failures)
-        && (timed_out > (1.0 - share) * (ok + timed_out) || count("availability") < 0.5)
+    scenario.all_checks().all(|check| matches!(check, CheckSpec::Latency { .. }))
+        && (timed_out > (1.0 - share) * (ok + timed_out) || count("availability") < SUCCESSES_MIN)
 }
 
 /// Returns whether a check takes the operations for a fair sample of the run, up to its end.

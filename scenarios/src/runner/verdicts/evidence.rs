@@ -10,7 +10,7 @@ use checks::metric::availability::in_flight::InFlight;
 use checks::verdict::Verdict;
 use sim_core::faults::Fault;
 use sim_core::records::{Injection, Record};
-use sim_core::{Entry, Load, Time};
+use sim_core::{Call, Entry, Load, Time};
 
 use super::faults::is_left_to_chance;
 use super::{CheckResult, phases};
@@ -18,12 +18,11 @@ use crate::format::schema::{CheckSpec, Scenario};
 use crate::runner::caveats::Caveat;
 use crate::runner::caveats::FaultNames;
 
-/// Number of operations that a pass needs, if the check tolerates no exception.
-const OPERATIONS_MIN: u64 = 10;
-/// The same for a share, at most. A share of 90% needs 10 operations before it can tell one failure from none.
-const SAMPLE_MIN: u64 = 100;
-/// `Live` asks only whether the service works. One that fails half of the time gives 5 successes in 3% of the runs.
-const LIVE_MIN: u64 = 5;
+/// Number of operations that `Live` or a check on values needs. A system that is wrong half of the time passes 5 in 3% of
+/// the runs.
+const OPERATIONS_MIN: u64 = 5;
+/// The least and the most that a share needs. A share of 90% needs 10 operations before it can tell one failure from none.
+const SAMPLE: (u64, u64) = (10, 100);
 
 /// The evidence that a check needs for a pass.
 enum Evidence {
@@ -63,7 +62,7 @@ fn needs(scenario: &Scenario, check: &CheckSpec) -> Evidence {
         }
         CheckSpec::Live(_) => {
             let phases = phases(scenario);
-            Evidence::Sample { period: phases.calm_from..phases.stop_at, needed: LIVE_MIN }
+            Evidence::Sample { period: phases.calm_from..phases.stop_at, needed: OPERATIONS_MIN }
         }
         CheckSpec::Share { from, until, min, .. } => Evidence::Sample {
             period: Time::ZERO + *from..Time::ZERO + *until,
@@ -139,6 +138,14 @@ fn samples(scenario: &Scenario, period: &Range<Time>) -> bool {
     })
 }
 
+/// Returns whether there are several updates, and all write the same value.
+fn writes_one_value(record: &Record) -> bool {
+    let calls = record.history.entries.iter().map(|entry| &entry.operation.call);
+    let mut updates = calls.filter(|call| !call.is_read_only());
+    let Some(first @ Call::Write(_)) = updates.next() else { return false };
+    updates.clone().nth(OPERATIONS_MIN as usize).is_some() && updates.all(|call| call == first)
+}
+
 fn has_only_failures(record: &Record) -> bool {
     let entries = &record.history.entries;
     !entries.is_empty() && !entries.iter().any(Entry::is_ok)
@@ -146,7 +153,7 @@ fn has_only_failures(record: &Record) -> bool {
 
 fn sample_size(share: f64) -> u64 {
     let for_one_failure = if share < 1.0 { (1.0 / (1.0 - share)).round() as u64 } else { 0 };
-    for_one_failure.clamp(OPERATIONS_MIN, SAMPLE_MIN)
+    for_one_failure.clamp(SAMPLE.0, SAMPLE.1)
 }
 
 /// Returns the caveats of the named checks, which judge what operations saw.
@@ -167,6 +174,9 @@ fn of_observers(scenario: &Scenario, record: &Record, checks: Vec<String>, is_sa
             checks.contains(&CheckSpec::Linearizable.name()).then_some(Caveat::NoReadAfterWrite),
         );
     }
+    if is_sampled && writes_one_value(record) {
+        return vec![Caveat::EqualValues { checks }];
+    }
     let last = LazyCell::new(|| observations.last().map(|entry| entry.invoked));
     let is_tested = |fault: &Injection| {
         if destroys_most_copies(record, fault) {
@@ -184,7 +194,8 @@ fn of_observers(scenario: &Scenario, record: &Record, checks: Vec<String>, is_sa
     if !faults.is_empty() && record.effective_faults().any(is_tested) {
         // A fault that is left to chance may come too late, just as it may not come at all.
         faults.retain(|line| {
-            !is_left_to_chance(&scenario.faults[*line]) || scenario.faults[*line].fault.destroys_data()
+            !is_left_to_chance(scenario, &scenario.faults[*line])
+                || scenario.faults[*line].fault.destroys_data()
         });
     }
     if !faults.is_empty() {

@@ -4,13 +4,15 @@ use std::cell::LazyCell;
 
 use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::records::{Injection, Record};
-use sim_core::{Distribution, Ratio};
+use sim_core::{Distribution, Ratio, SimDuration};
 
 use crate::format::schema::{CheckClass, Scenario};
 use crate::runner::caveats::Caveat;
 
 /// Number of runs of which one must inject even a fault that is left to chance.
 const RUNS_FOR_CHANCE: u64 = 20;
+/// The mean number of injections in a run below which a random trigger is not left to chance.
+const INJECTIONS_MIN: f64 = 0.02;
 
 /// The runs in which a fault has tested nothing.
 #[derive(Clone, Default)]
@@ -46,7 +48,10 @@ pub(crate) fn untested<'c>(
     let has_tested = misses.iter().any(is_tested);
     let mut doubts: Vec<Caveat> = Vec::new();
     for (fault, own) in scenario.faults.iter().zip(&misses).filter(|(_, own)| !is_tested(own)) {
-        if has_tested && is_left_to_chance(fault) && (runs < RUNS_FOR_CHANCE || own.without_effect > 0) {
+        if has_tested
+            && is_left_to_chance(scenario, fault)
+            && (runs < RUNS_FOR_CHANCE || own.without_effect > 0)
+        {
             continue;
         }
         for caveat in &own.caveats {
@@ -67,18 +72,21 @@ pub(crate) fn lack_of_effect<'r>(
     let judges_only_operations = scenario.all_checks().next().is_some()
         && scenario.all_checks().all(|check| check.class() == CheckClass::Objective);
     // Real code that serves its clients without a message to a peer has passed the test of its network.
-    let is_real_cluster = scenario.model.external().is_some() && record.node_count > 1;
+    let is_real_cluster = scenario.model.external().is_some() && scenario.cluster.nodes > 1;
     move |injection| {
         let is_late = || last_operation.is_some_and(|last| last < injection.at);
-        let is_immune = match scenario.faults[injection.line].fault {
-            Fault::ClockForward(_) | Fault::ClockBack(_) | Fault::ClockDrift { .. } => true,
-            Fault::Partition { .. }
-            | Fault::Delay(_)
-            | Fault::Duplicate(_)
-            | Fault::Reorder { .. }
-            | Fault::Loss(_) => is_real_cluster && last_operation.is_some() && !is_late(),
-            _ => false,
-        };
+        let serves_alone = || is_real_cluster && last_operation.is_some() && !is_late();
+        let is_immune = injection.until != Some(injection.at)
+            && match &scenario.faults[injection.line].fault {
+                Fault::ClockForward(step) | Fault::ClockBack(step) => *step != SimDuration::ZERO,
+                Fault::ClockDrift { ppm } => *ppm != 0.0,
+
+                Fault::Delay(delay) => *delay != Distribution::ZERO && serves_alone(),
+                Fault::Partition { share, .. } | Fault::Duplicate(share) | Fault::Loss(share) => {
+                    *share != Ratio::ZERO && serves_alone()
+                }
+                _ => false,
+            };
         match &injection.no_effect {
             Some(_) if is_immune => None,
             None if judges_only_operations && is_late() => Some("no operation came after it".into()),
@@ -87,12 +95,15 @@ pub(crate) fn lack_of_effect<'r>(
     }
 }
 
-/// Returns whether the seed decides if a run has the fault at all.
-pub(crate) fn is_left_to_chance(fault: &PlannedFault) -> bool {
-    fault.probability != Ratio::ONE
-        || match &fault.when {
-            Trigger::Randomly { .. } | Trigger::Chance { .. } => true,
-            Trigger::Every { gap, .. } => !matches!(gap, Distribution::Fixed(_)),
-            _ => false,
+/// Returns whether the seed decides if a run has the fault at all. A trigger that is far too rare for the run is a mistake.
+pub(crate) fn is_left_to_chance(scenario: &Scenario, fault: &PlannedFault) -> bool {
+    let per_second = match &fault.when {
+        Trigger::Randomly { rate, .. } => rate.get(),
+        Trigger::Chance { probability, step, .. } => probability.get() / step.as_secs_f64(),
+        Trigger::Every { gap, .. } if !matches!(gap, Distribution::Fixed(_)) => {
+            gap.mean().map_or(f64::INFINITY, |mean| 1.0 / mean.as_secs_f64())
         }
+        _ => return fault.probability != Ratio::ONE,
+    };
+    per_second * scenario.run.duration.as_secs_f64() >= INJECTIONS_MIN
 }

@@ -3,6 +3,7 @@
 pub mod deadlock;
 pub mod doubts;
 mod evidence;
+pub(crate) mod expectation;
 pub(crate) mod faults;
 mod initial;
 mod order;

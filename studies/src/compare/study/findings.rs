@@ -12,7 +12,7 @@ use crate::compare::judged::Judged;
 use crate::findings::curves::Layout;
 use crate::findings::failed_checks::FailedChecks;
 use crate::findings::has_error;
-use crate::findings::saved_run::{AFTER, SavedRun};
+use crate::findings::saved_run::{AFTER, SavedRun, Settle};
 
 /// Most metrics that get a curve without `--metric`.
 const CURVES_MAX: usize = 3;
@@ -69,6 +69,14 @@ impl Findings {
         let saved_run = if review.is_stopped() { None } else { SavedRun::of(&plan.candidates) };
         let checks = FailedChecks::of(found.labels.clone(), runs);
         Findings { review, metrics, curves, checks, saved_run, is_of_change, judged }
+    }
+
+    /// Judges each cure of a saved failure again, by the runs near it.
+    pub fn settle(&mut self, settle: Settle<'_>) {
+        let candidates = &self.review.usual().plan.candidates;
+        if self.saved_run.is_some() && candidates.iter().any(|own| own.loaded.saved_failure.is_some()) {
+            self.saved_run = SavedRun::settled(candidates, settle);
+        }
     }
 
     /// Returns the sentences on a saved run, if the scenario is one.

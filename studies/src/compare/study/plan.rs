@@ -55,6 +55,7 @@ pub(super) fn plan(request: &Request, on_completion: &dyn Fn(Completion<'_>)) ->
         reject_duplicates(&candidates)?;
     } else {
         check_sources(&sources, &request.overrides)?;
+        check_pair(&candidates, !request.change.is_empty())?;
     }
     // `--gate` needs an explicit candidate, not the variants that the scenario's header comment suggests.
     let is_alone = sources.len() == 1 && request.vary.is_empty() && sources[0].vary.is_empty();
@@ -105,6 +106,21 @@ pub(super) fn plan(request: &Request, on_completion: &dyn Fn(Completion<'_>)) ->
         );
     }
     Ok(plan)
+}
+
+/// Rejects a change that would pass a gate without a test.
+fn check_pair(candidates: &[Candidate], is_change: bool) -> Result<(), ScenarioError> {
+    let [before, after] = candidates else { return Ok(()) };
+    if is_change && before.loaded.hash == after.loaded.hash {
+        return refuse("--change changes nothing, so no gate can fail; give the setting another value");
+    }
+    if after.loaded.scenario.faults.len() < before.loaded.scenario.faults.len() {
+        let (before, after) = (&before.label, &after.label);
+        return refuse(format!(
+            "{after} has fewer faults than {before}, so a gate would favour it; give both the same faults"
+        ));
+    }
+    Ok(())
 }
 
 /// Rejects sources that a gate could not tell apart, whatever their files contain.

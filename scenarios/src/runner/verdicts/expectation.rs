@@ -2,8 +2,8 @@
 
 use sim_core::Ratio;
 
-use super::schema::Expect;
-use super::validated::ValidScenario;
+use crate::format::schema::Expect;
+use crate::format::validated::ValidScenario;
 
 impl ValidScenario {
     /// Returns the expectation, adjusted for overrides. After an override, an expected violation may occur at any rate,
