@@ -11,6 +11,7 @@ import squall
 
 SMALL = "solo/restart"
 IDLE_FAULT = {"faults+": '(when: On(event: Mark("hedged")), fault: Pause)'}
+UNUSUAL = {"model": "Raft(heartbeat: 1s)", "checks": "[Linearizable]"}
 IMPOSSIBLE = {"checks": '[Metric("availability", 0, 0.01)]'}
 EXPECTS_FAILURE = {"expect": 'Violates(check: "metric availability", share: ("100%", "100%"))'}
 OVERLOAD = {"load.front": "300/s", "run.duration": "3s"}
@@ -28,10 +29,10 @@ CASES = {
     "failure": Case(IMPOSSIBLE, "fail"),
     "expected failure": Case(IMPOSSIBLE | EXPECTS_FAILURE, "fail"),
     "missing failure": Case({"checks": '[Metric("availability", 0.01, 1)]'} | EXPECTS_FAILURE, "pass"),
-    "never fired": Case({"checks": '[Sometimes("hedged")]'}, "unknown", "no_verdict"),
+    "never fired": Case({"checks": '[Sometimes("hedged")]'}, "unknown"),
     "limit": Case({"run.limits.events": "20"}, "unknown", "limit"),
-    "idle fault": Case(IDLE_FAULT, "pass", "fault_never_injected"),
-    "bounds": Case(OVERLOAD, "pass", "unfinished_work", "service/m-m-1"),
+    "idle fault": Case(IDLE_FAULT, "unknown", "fault_never_injected"),
+    "bounds": Case(OVERLOAD, "unknown", "unfinished_work", "service/m-m-1"),
 }
 
 
@@ -56,12 +57,14 @@ def test_a_run_agrees(case: Case) -> None:
 def test_an_exploration_agrees(case: Case) -> None:
     ok, expected = command_line(case, "explore", "--seeds=2")
     result = squall.explore(case.scenario, set=case.settings, seeds=2)
-    assert (result.verdict, result.ok, result.caveats) == (case.verdict, ok, expected["caveats"])
+    # A campaign that misses its expected failure is no pass.
+    verdict = "unknown" if case.verdict == "pass" and not ok else case.verdict
+    assert (result.verdict, result.ok, result.caveats) == (verdict, ok, expected["caveats"])
     assert (result["metrics"], result["fingerprint"]) == (expected["metrics"], expected["fingerprint"])
 
 
 def test_a_passing_assertion_shows_each_caveat_once() -> None:
-    plain, doubtful = squall.run(SMALL), squall.run(SMALL, set=IDLE_FAULT)
+    plain, doubtful = squall.run(SMALL), squall.run(SMALL, set=UNUSUAL)
     with warnings.catch_warnings(record=True) as shown:
         warnings.simplefilter("always")
         assert plain and doubtful
@@ -73,5 +76,5 @@ def test_a_passing_assertion_shows_each_caveat_once() -> None:
 def test_a_caveat_is_no_error_where_warnings_are() -> None:
     with warnings.catch_warnings(record=True) as shown:
         warnings.simplefilter("error")
-        assert squall.run(SMALL, set=IDLE_FAULT)
+        assert squall.run(SMALL, set=UNUSUAL)
     assert [item.category for item in shown] == [squall.CaveatWarning]

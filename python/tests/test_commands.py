@@ -68,7 +68,9 @@ def test_python_values_equal_their_ron() -> None:
 @pytest.mark.parametrize("text", ["--json", "a, b", 'it\'s "so" (é', "a=b \\"])
 def test_text_stays_text(text: str) -> None:
     settings = {"description": text, "captions[0].text": text}
-    result = squall.compare(SMALL, SMALL, labels=[text, "other"], set=settings, seeds=2, gate="availability>=-0.5")
+    copy = Path("copy.ron")
+    copy.write_text(command_line("show", SMALL))
+    result = squall.compare(SMALL, copy, labels=[text, "other"], set=settings, seeds=2, gate="availability>=-0.5")
     assert [candidate["label"] for candidate in result["candidates"]] == [text, "other"]
     assert list(result.to_pandas()["candidate"].unique()) == [text, "other"]
     squall.run(SMALL, set={"description": text}, out="-out")
