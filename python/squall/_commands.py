@@ -251,7 +251,8 @@ def check(
 
     `squall check --help` describes the options.
     """
-    flags = options(json=True, model=model, format=format, initial=initial, nil_reads=nil_reads, consistency=consistency)
+    flags = options(json=True, model=model, format=format, initial=initial, nil_reads=nil_reads)
+    flags += options(consistency=consistency)
     flags += options(anomalies=anomalies, assume=assume, total=total, allow_negative=allow_negative, settle=settle)
     flags += options(versions=versions, age=age, configurations=configurations, out=out)
     return Check(Command("check", flags, [operand(file) for file in files]).call(progress))
