@@ -145,7 +145,8 @@ fn a_trigger_that_is_far_too_rare_is_not_left_to_chance() {
 
 #[test]
 fn writes_of_one_value_test_no_consistency() {
-    let run = "run solo/restart --set checks=[Linearizable] --set clients[0].workload.values=Below";
+    let run = "run solo/restart --set checks=[Linearizable] --set clients[0].workload.operations=[(Read,1),(Write,1)] \
+               --set clients[0].workload.values=Below";
     assert_says(&format!("{run}(1)"), 1, "all writes have the same value");
     check(&format!("{run}(2)"), ("pass", 0));
 }
@@ -155,4 +156,10 @@ fn a_gate_refuses_a_candidate_that_is_not_tested_alike() {
     let compare = format!("compare {SERVICE} --gate availability>=-1% --change");
     assert_says(&format!("{compare} api.workers=2"), 2, "changes nothing");
     assert_says(&format!("{compare} faults=[]"), 2, "fewer faults");
+}
+
+#[test]
+fn faults_before_the_load_test_no_availability() {
+    let run = format!("run {SERVICE} --set checks=[Available(90%)] --set faults[0].fault=Crash(KeepAll)");
+    assert_says(&format!("{run} --set load.api=(rate:20/s,start:2s)"), 1, "ended before the first operation");
 }

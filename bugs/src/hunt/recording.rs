@@ -34,19 +34,7 @@ impl Hunt {
             Err(reason) => return self.count_unjudged(Cause::Invalid, reason),
         };
         self.properties.add(&loaded.scenario.model, outcome.record.marks.keys());
-        let has_own_ignored =
-            loaded.scenario.model.external().is_some_and(|model| !model.ignored().1.is_empty());
-        let own = outcome
-            .caveats
-            .iter()
-            .filter(|caveat| !matches!(caveat, Caveat::Setting(_)))
-            .filter(|caveat| {
-                has_own_ignored || !matches!(caveat, Caveat::Lapse { name, .. } if name == IGNORED)
-            })
-            .cloned()
-            .filter_map(|caveat| caveat.of_first_faults(loaded.scenario.faults.len()))
-            .chain(loaded.warnings.iter().cloned().map(Caveat::Setting));
-        self.caveats.add(trial.seed, None, &own.collect::<Vec<_>>());
+        self.record_caveats(loaded, trial.seed, outcome);
         // A hunt lowers the load, so the evidence of its runs adds up. Only a run without any has no verdict.
         let without_evidence = |check: &CheckResult| {
             let mut doubts = outcome.caveats.iter().filter(|caveat| caveat.concerns(&check.name));
@@ -88,6 +76,23 @@ impl Hunt {
         }
         outcome.checks.iter().for_each(|check| self.record_failure(loaded, trial, outcome, check));
         self.count_ignored(trial, outcome);
+    }
+
+    /// Counts the caveats of a run, without those of the hunt's own changes.
+    fn record_caveats(&mut self, loaded: &ValidScenario, seed: u64, outcome: &Outcome) {
+        let has_own_ignored =
+            loaded.scenario.model.external().is_some_and(|model| !model.ignored().1.is_empty());
+        let own = outcome
+            .caveats
+            .iter()
+            .filter(|caveat| !matches!(caveat, Caveat::Setting(_)))
+            .filter(|caveat| {
+                has_own_ignored || !matches!(caveat, Caveat::Lapse { name, .. } if name == IGNORED)
+            })
+            .cloned()
+            .filter_map(|caveat| caveat.of_first_faults(loaded.scenario.faults.len()))
+            .chain(loaded.warnings.iter().cloned().map(Caveat::Setting));
+        self.caveats.add(seed, None, &own.collect::<Vec<_>>());
     }
 
     /// Counts the known failures that a run has gone past.

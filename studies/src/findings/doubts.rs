@@ -12,6 +12,9 @@ use scenarios::runner::verdicts::rule::shortage;
 
 use crate::varied::varied;
 
+/// The availability below which a run is down. If all runs are, no candidate can be worse than another.
+const AVAILABILITY_MIN: f64 = 0.1;
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Doubt {
     /// No run has tested these faults.
@@ -64,7 +67,8 @@ impl Evidence<'_> {
     pub(crate) fn doubt(self, judged: &[usize], counts: &dyn Fn(&String) -> bool) -> Option<Doubt> {
         let runs = || judged.iter().flat_map(|candidate| self.runs_of(*candidate));
         let has_clients = |own: &usize| !self.candidates[*own].loaded.scenario.clients.is_empty();
-        let has_success = |run: &RunSummary| run.value(AVAILABILITY).is_some_and(|share| share > 0.0);
+        let has_success =
+            |run: &RunSummary| run.value(AVAILABILITY).is_some_and(|share| share >= AVAILABILITY_MIN);
         runs().next()?;
         if runs().any(|run| run.limit.is_some()) {
             return Some(Doubt::CutShort);
@@ -155,7 +159,7 @@ impl fmt::Display for Doubt {
             Doubt::NoVerdict => {
                 f.write_str("to get a verdict at every value, narrow the range or lengthen the run")
             }
-            Doubt::NoSuccess => f.write_str("no operation succeeded in any run; check the load and run.duration"),
+            Doubt::NoSuccess => f.write_str("almost no operation succeeded in any run; check the load and run.duration"),
             Doubt::CutShort => f.write_str("some runs were cut short; raise run.limits"),
             Doubt::NoEffect => f.write_str(
                 "all candidates have the same runs; add a load or a fault under which their difference matters",

@@ -4,9 +4,9 @@ use std::cell::LazyCell;
 
 use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::records::{Injection, Record};
-use sim_core::{Distribution, Ratio, SimDuration};
+use sim_core::{Distribution, Load, Ratio, SimDuration};
 
-use crate::format::schema::{CheckClass, Scenario};
+use crate::format::schema::{CheckClass, CheckSpec, Scenario};
 use crate::runner::caveats::Caveat;
 
 /// Number of runs of which one must inject even a fault that is left to chance.
@@ -71,6 +71,18 @@ pub(crate) fn lack_of_effect<'r>(
     let last_operation = LazyCell::new(|| record.history.entries.iter().map(|entry| entry.completed).max());
     let judges_only_operations = scenario.all_checks().next().is_some()
         && scenario.all_checks().all(|check| check.class() == CheckClass::Objective);
+    // An early fault may set the stage for a later one, or for a script.
+    let are_all_early = LazyCell::new(|| {
+        let first = record.history.entries.first().map(|entry| entry.invoked);
+        let is_early = |fault: &Injection| {
+            fault.until.is_some_and(|until| Some(until) < first)
+                && !fault.planned().is_some_and(Fault::destroys_data)
+        };
+        record.faults.iter().all(is_early)
+            && scenario.all_checks().next().is_some()
+            && scenario.all_checks().all(CheckSpec::requires_clients)
+            && scenario.clients.iter().all(|group| !matches!(group.load, Load::Script(_)))
+    });
     // Real code that serves its clients without a message to a peer has passed the test of its network.
     let is_real_cluster = scenario.model.external().is_some() && scenario.cluster.nodes > 1;
     move |injection| {
@@ -90,6 +102,7 @@ pub(crate) fn lack_of_effect<'r>(
         match &injection.no_effect {
             Some(_) if is_immune => None,
             None if judges_only_operations && is_late() => Some("no operation came after it".into()),
+            None if *are_all_early => Some("it ended before the first operation".into()),
             reason => reason.clone(),
         }
     }

@@ -22,7 +22,7 @@ pub struct Case {
 const PARTITIONS: &str = "--node-count 3 --time-limit 2 --rate 10 --nemesis partition --nemesis-interval 0.5";
 const CONTENTION: &str =
     "--node-count 2 --time-limit 0.5 --rate 60 --concurrency 2n --latency 5 --key-count 2";
-const TOTAL: &str = "--node-count 1 --time-limit 1 --rate 10 --availability total";
+const TOTAL: &str = "--node-count 1 --time-limit 3 --rate 10 --availability total";
 
 pub const CASES: &[Case] = &[
     Case {
