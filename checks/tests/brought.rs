@@ -185,7 +185,7 @@ fn a_history_that_tests_nothing_is_unknown() {
             ]],
         ),
         ("queue", &[&["0 invoke dequeue nil", "0 ok dequeue nil"]]),
-        ("set", &[&["0 invoke insert 1", "0 ok insert 1", "0 invoke contains 1", "0 ok contains 1"]]),
+        ("set", &[&["0 invoke insert 1", "0 ok insert 1", "0 invoke contains 1", "0 info contains 1"]]),
         (
             "bank",
             &[&["0 invoke read nil", "0 ok read {0 5, 1 5}", "0 invoke read nil", "0 ok read {0 5, 1 5}"]],

@@ -8,7 +8,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use serde::{Deserialize, Serialize};
-use squall::prelude::{Cluster, Context, Describe, Model, Node, NodeGroup, Peer, Reply, Request, Value};
+use squall::prelude::{
+    Cluster, Context, Describe, Model, Node, NodeGroup, Observer, Peer, Reply, Request, Value,
+};
 
 /// Nodes that notify each other of every request.
 #[derive(Clone, Debug, Serialize, Deserialize, Describe)]
@@ -106,9 +108,15 @@ impl Node for FaultyNode {
     }
 }
 
+/// Gives a sound run a verdict, although the nodes store nothing.
+#[derive(Default)]
+pub struct NoRules;
+
+impl Observer<FaultyNode> for NoRules {}
+
 impl Model for Faulty {
     type Node = FaultyNode;
-    type Invariants = ();
+    type Invariants = NoRules;
     const NAME: &'static str = "Faulty";
     const SUMMARY: &'static str = "nodes with a chosen mistake";
 

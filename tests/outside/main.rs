@@ -66,6 +66,7 @@ impl Project {
     }
 
     fn write(&self, mistake: &str, faults: &str) {
+        let check = if mistake == "StaticAfterRestart" { "Linearizable" } else { "Invariants" };
         let text = format!(
             r#"(
                 about: "A faulty model",
@@ -76,7 +77,7 @@ impl Project {
                     retry: (timeout: "100ms", attempts: 1))],
                 faults: [{faults}],
                 run: (duration: "2s"),
-                checks: [Linearizable, Available("1%")],
+                checks: [{check}, Available("1%")],
             )"#
         );
         std::fs::write(self.0.join("faulty.ron"), text).expect("a file");
@@ -230,7 +231,7 @@ fn tests_group_and_keep_panics() {
 
 fn runs_without_a_verdict_are_counted() {
     let project = Project::new("Livelock");
-    let found = project.json(0, &HUNT);
+    let found = project.json(1, &HUNT);
     assert!(found["unjudged"]["limit"]["runs"].as_u64().is_some_and(|runs| runs > 0), "{found}");
     // A hunt in which every run hits a limit has no verdict.
     let cut = ["--by", "seeds", "--set", "run.limits.events=20"];
@@ -299,7 +300,7 @@ fn a_finding_that_does_not_repeat_is_nondeterminism() {
     project.squall(3, &[&HUNT[..], &["--shard", "0/1", "--out", "shard"]].concat());
     // Seed 2 has no restart, so the bug only shows up when a failing run is repeated.
     let seldom = r#"faults=[(when: Every(gap: Exponential(mean: "20s")), target: All, fault: Restart)]"#;
-    project.squall(0, &["explore", "faulty.ron", "--set", seldom, "--seeds", "2..3"]);
+    project.squall(1, &["explore", "faulty.ron", "--set", seldom, "--seeds", "2..3"]);
     assert_has(
         &project.squall(3, &["explore", "faulty.ron", "--set", seldom, "--seeds", "2..100"]).1,
         &REPORT,
