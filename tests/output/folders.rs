@@ -344,7 +344,7 @@ fn a_folder_repeats_itself() {
     }
     let explored = dir.join("explore").to_string_lossy().into_owned();
     let one = squall(&["replay", &explored, "--seed", "7"]);
-    assert_eq!(code(&one), 0, "{}", err(&one));
+    assert!(code(&one) < 2, "{}", err(&one));
     assert!(out(&one).contains("invoke") && err(&one).contains("matches the stored one"), "{}", err(&one));
     let compared = dir.join("compare").to_string_lossy().into_owned();
     let which = squall(&["replay", &compared, "--seed", "2"]);

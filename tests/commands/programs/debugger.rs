@@ -140,7 +140,7 @@ fn the_tutorial_leads_from_a_failing_go_node_to_its_fix() {
     check(&project, (RUN, ""), &commands, &["n0-1", "$1 = 0 ", "type = uint8"]);
     shell(&project, &format!("sed -i s/uint8/uint64/ go/wrapping/main.go; {build}"));
     let output = project.squall("replay kept --bin ./node --allow-programs");
-    assert!(code(&output) == 0 && err(&output).contains("this run and 64 nearby"), "{}", err(&output));
+    assert!(code(&output) == 0 && err(&output).contains("also gone in 64 runs"), "{}", err(&output));
 }
 
 #[test]
