@@ -7,9 +7,16 @@ use super::options::Nemesis;
 
 /// Share of the messages that `loss` drops and `duplicate` repeats.
 const SHARE: f64 = 0.2;
+/// The longest mean gap between recurring partitions, in lengths of the test.
+const GAP_MAX: f64 = 50.0;
 
 /// Returns the fault plan. Each nemesis is active about half of the time, in turns of `interval` on average.
-pub fn faults(chosen: &[Nemesis], interval: SimDuration, nodes: u32) -> Vec<PlannedFault> {
+pub fn faults(
+    chosen: &[Nemesis],
+    interval: SimDuration,
+    time_limit: SimDuration,
+    nodes: u32,
+) -> Vec<PlannedFault> {
     let mut plan = Vec::new();
     let lasts = Some(Distribution::Exponential { mean: interval });
     for (_, nemesis) in Nemesis::NAMES.iter().filter(|(_, nemesis)| chosen.contains(nemesis)) {
@@ -18,6 +25,7 @@ pub fn faults(chosen: &[Nemesis], interval: SimDuration, nodes: u32) -> Vec<Plan
         let is_alone = chosen.iter().all(|other| other == nemesis);
         let (quiet_period, turns) =
             if is_alone { (SimDuration::ms(1), 1.0) } else { (SimDuration::ZERO, 2.0) };
+        let mean = interval.times(turns * kinds.len() as f64);
         if matches!(nemesis, Nemesis::Partition | Nemesis::OneWay) {
             let shape =
                 if *nemesis == Nemesis::OneWay { PartitionShape::Outbound } else { PartitionShape::Halves };
@@ -25,8 +33,12 @@ pub fn faults(chosen: &[Nemesis], interval: SimDuration, nodes: u32) -> Vec<Plan
             let first =
                 PlannedFault::new(Trigger::At(SimDuration::ZERO), Target::One, Fault::partition(shape));
             plan.push(PlannedFault { duration: lasts.clone(), ..first });
+            // Such an interval asks for one partition throughout, and no run would test the later ones.
+            if mean > time_limit.times(GAP_MAX) {
+                continue;
+            }
         }
-        let gap = Distribution::Exponential { mean: interval.times(turns * kinds.len() as f64) };
+        let gap = Distribution::Exponential { mean };
         let when = Trigger::Every { gap, from: SimDuration::ZERO, until: None };
         let line = |(target, fault)| PlannedFault {
             duration: lasts.clone(),

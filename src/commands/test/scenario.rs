@@ -55,7 +55,7 @@ pub fn build(options: &TestOptions, bin: &str, additions: &Additions<'_>) -> Res
     // Latency between clients and nodes would hide anomalies.
     scenario.network.link.latency_by_kind =
         ["request", "reply"].map(|kind| (kind.into(), Distribution::ZERO)).into();
-    scenario.faults = nemesis::faults(&options.nemesis, options.nemesis_interval, nodes);
+    scenario.faults = nemesis::faults(&options.nemesis, options.nemesis_interval, options.time_limit, nodes);
     if options.rate > 0.0 {
         scenario.clients = clients(options, nodes);
         scenario.checks = checks(options)?;
