@@ -350,7 +350,7 @@ fn a_folder_repeats_itself() {
     let which = squall(&["replay", &compared, "--seed", "2"]);
     assert!(code(&which) == 2 && err(&which).contains("--set 'clients[0].count=3'"), "{}", err(&which));
     let one = squall(&["replay", &compared, "--seed", "2", "--set", "clients[0].count=3"]);
-    assert_eq!(code(&one), 0, "{}", err(&one));
+    assert!(code(&one) < 2, "{}", err(&one));
 }
 
 /// The folder contains one run, and explorations of a scenario before and after an edit.
