@@ -344,13 +344,13 @@ fn a_folder_repeats_itself() {
     }
     let explored = dir.join("explore").to_string_lossy().into_owned();
     let one = squall(&["replay", &explored, "--seed", "7"]);
-    assert!(code(&one) < 2, "{}", err(&one));
+    assert_eq!(code(&one), 1, "{}", err(&one));
     assert!(out(&one).contains("invoke") && err(&one).contains("matches the stored one"), "{}", err(&one));
     let compared = dir.join("compare").to_string_lossy().into_owned();
     let which = squall(&["replay", &compared, "--seed", "2"]);
     assert!(code(&which) == 2 && err(&which).contains("--set 'clients[0].count=3'"), "{}", err(&which));
     let one = squall(&["replay", &compared, "--seed", "2", "--set", "clients[0].count=3"]);
-    assert!(code(&one) < 2, "{}", err(&one));
+    assert_eq!(code(&one), 1, "{}", err(&one));
 }
 
 /// The folder contains one run, and explorations of a scenario before and after an edit.
