@@ -8,14 +8,17 @@ use scenarios::campaigns::log::{RUNS, WORLDS};
 use scenarios::campaigns::log_format::{Builds, Lines};
 use scenarios::campaigns::manifest::{ManifestEntry, RUN_MANIFEST, RunManifest};
 use scenarios::campaigns::seeds::Seeds;
-use scenarios::campaigns::{Campaign, RunSummary, Summarize};
-use scenarios::explore::LoggedRun;
+use scenarios::campaigns::{Campaign, RunKey, RunSummary, Summarize};
+use scenarios::explore::{Exploration, LoggedRun};
 use scenarios::format::build_id::{VERSION, build, program};
 use scenarios::format::capsule::Capsule;
 use scenarios::format::error::ScenarioError;
 use scenarios::format::escape::file_argument;
+use scenarios::format::validated::ValidScenario;
 use scenarios::runner::replay::command;
 use serde_json::{Value, json};
+
+use crate::regressions::settle_exploration;
 
 /// A rerun whose result differs from the logged result.
 #[derive(Clone, Debug, PartialEq)]
@@ -90,8 +93,8 @@ pub struct VerifyResult {
     pub differences: Vec<Difference>,
     /// Number of logged runs whose scenario is missing from the directory, because an older version did not save it.
     pub lost: u64,
-    /// Number of an exploration's runs that are not as their scenario expects, by more than a lack of evidence.
-    pub unexpected: u64,
+    /// One message for each expectation that an exploration does not meet.
+    pub unexpected: Vec<String>,
 }
 
 impl VerifyResult {
@@ -132,10 +135,12 @@ pub fn repeat(
         let lines = Lines::parse(text, Builds::All);
         logs += 1;
         if name == RUNS {
-            rerun_log(&recipe, &lines, campaign, &mut found, &mut remeasured, LoggedRun::is_unexpected)?;
+            rerun_log(&recipe, &lines, campaign, &mut found, &mut remeasured, unmet)?;
         } else {
             // A study tries candidates that are meant to lose.
-            rerun_log::<RunSummary>(&recipe, &lines, campaign, &mut found, &mut remeasured, |_| false)?;
+            rerun_log::<RunSummary>(&recipe, &lines, campaign, &mut found, &mut remeasured, |_, _| {
+                Vec::new()
+            })?;
         }
     }
     if found.runs == 0 && !campaign.is_stopped() {
@@ -160,6 +165,12 @@ pub fn repeat(
     Ok((found, remeasured))
 }
 
+fn unmet(loaded: &ValidScenario, runs: Vec<(RunKey, LoggedRun)>) -> Vec<String> {
+    let mut exploration = Exploration::of(loaded, runs, false);
+    settle_exploration(loaded, &mut exploration);
+    exploration.unexpected
+}
+
 /// Extracts the fingerprint from a log entry.
 fn fingerprint_of(run: &Value) -> Option<&str> {
     run["fingerprint"].as_str().or(run["run"]["fingerprint"].as_str())
@@ -171,18 +182,17 @@ fn rerun_log<T: Summarize>(
     campaign: &mut Campaign,
     found: &mut VerifyResult,
     remeasured: &mut Vec<Difference>,
-    is_unexpected: fn(&T) -> bool,
+    unmet: impl Fn(&ValidScenario, Vec<(RunKey, T)>) -> Vec<String>,
 ) -> Result<(), ScenarioError> {
     for (hash, seeds) in lines.runs() {
         if !recipe.scenarios().contains_key(hash) {
             found.lost += seeds.count() as u64;
             continue;
         }
-        let loaded = recipe.scenario(hash)?;
+        let (loaded, mut runs) = (recipe.scenario(hash)?, Vec::new());
         for seeds in seed_ranges(seeds) {
             for (key, run) in campaign.run_all::<T>(&[(0, &loaded)], &Seeds::all(seeds)) {
                 found.runs += 1;
-                found.unexpected += u64::from(is_unexpected(&run));
                 let then = lines.get::<Value>(hash, key.seed).unwrap_or_default();
                 // Compare both results as this build logs them, so that a check's former name is no difference.
                 let logged = lines.get::<T>(hash, key.seed).and_then(|run| serde_json::to_value(run).ok());
@@ -200,7 +210,11 @@ fn rerun_log<T: Summarize>(
                     let (scenario, overrides) = (loaded.name.clone(), loaded.overrides.clone());
                     list.push(Difference { scenario, overrides, seed: key.seed, what, build });
                 }
+                runs.push((key, run));
             }
+        }
+        if !campaign.is_stopped() {
+            found.unexpected.extend(unmet(&loaded, runs));
         }
     }
     Ok(())

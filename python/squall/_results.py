@@ -67,10 +67,12 @@ class Result(ABC):
         return cast("list[dict[str, Any]]", self.json.get("caveats", []))
 
     def __bool__(self) -> bool:
-        """Returns `ok`, so that `assert squall.run(…)` can fail. The first pass issues a warning for each caveat."""
+        """Returns `ok`, so that `assert squall.run(…)` can fail. The first pass issues a warning for each open caveat."""
         if self.ok and not self._has_warned:
             self._has_warned = True
             for caveat in self.caveats:
+                if caveat.get("weighed") and self.verdict == "pass":
+                    continue
                 try:
                     warnings.warn(f"{self._subject()}: {caveat['detail']}", CaveatWarning, stacklevel=2)
                 except CaveatWarning as warning:
@@ -188,14 +190,9 @@ class _Study(_Campaign):
     def verdict(self) -> Verdict:
         """The verdict is "fail" if a gate fails, no candidate meets the bounds, or a result is unexpected.
 
-        It is "unknown" if a gate is undecided, or the runs have tested too little.
+        It is "unknown" if a gate or a bound is undecided, or the runs have tested too little.
         """
-        if self.ok:
-            return "pass"
-        days = [self.json, *self.json.get("bad_days", [])]
-        gates = {gate["verdict"] for day in days for gate in day.get("gates", [])}
-        is_open = "fail" not in gates and ("unknown" in gates or "doubt" in self.json)
-        return "unknown" if self["stopped"] or is_open else "fail"
+        return cast(Verdict, self["verdict"])
 
     @property
     def conclusions(self) -> list[str]:

@@ -73,6 +73,15 @@ def test_a_passing_assertion_shows_each_caveat_once() -> None:
     assert doubtful.caveats[0]["detail"] in str(shown[0].message)
 
 
+def test_a_fault_that_is_left_to_chance_causes_no_warning() -> None:
+    faults = ["(when:At(1s),target:All,fault:Pause,duration:50ms)", "(when:At(1s),fault:Pause,probability:2%)"]
+    result = squall.run(SMALL, set=[f"faults+={fault}" for fault in faults])
+    with warnings.catch_warnings(record=True) as shown:
+        warnings.simplefilter("always")
+        assert result
+    assert ([caveat["kind"] for caveat in result.caveats], shown) == (["fault_never_injected"], [])
+
+
 def test_a_caveat_is_no_error_where_warnings_are() -> None:
     with warnings.catch_warnings(record=True) as shown:
         warnings.simplefilter("error")

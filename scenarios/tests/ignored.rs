@@ -29,6 +29,11 @@ const CASES: &[(&str, &str, &str)] = &[
     (RAFT, "network.link=(latency: 500ms, loss: 60%)", "network.link"),
     (RAFT, "faults[0].duration=100ms", "faults[0].duration"),
     (RAFT, "faults+=(when: At(1s), fault: BitFlips(1), duration: 1s)", "faults[1].duration"),
+    (
+        RAFT,
+        r#"faults+=(when: At(1s), target: Role("leader"), fault: Partition(shape: Halves))"#,
+        "faults[1].target",
+    ),
     (RAFT, "faults[0].min_running=3", "faults[0].min_running"),
     (RAFT, "cluster.nodes=2", "faults[0].min_running"),
     (RAFT, "faults[0].fault=Loss(5%)", "faults[0].min_running"),

@@ -278,7 +278,8 @@ fn merge_exploration(
     let seeds = |part| Seeds::of(part, job.seeds.start, job.seeds.clone());
     let mut runs = collector.runs::<LoggedRun>(&job.hashes, seeds)?;
     runs.sort_by_key(|(key, _)| *key);
-    let exploration = Exploration::of(&loaded, runs, !collector.require_all);
+    let mut exploration = Exploration::of(&loaded, runs, !collector.require_all);
+    bugs::regressions::settle_exploration(&loaded, &mut exploration);
     Ok(MergedResult::Exploration(Box::new(loaded), Box::new(exploration)))
 }
 
@@ -362,5 +363,7 @@ fn merge_sweep(
     check_hashes(&job.scenarios, &here, &job.hashes)?;
     let mut worlds = RunTable::default();
     worlds.add(collector.runs(&job.hashes, |part| Seeds::of(part, job.seeds.start, job.seeds.clone()))?);
-    Ok(MergedResult::Sweep(Box::new(sweep::Findings::of_shards(plan, worlds))))
+    let mut findings = sweep::Findings::of_shards(plan, worlds);
+    findings.settle(&|loaded, outcome| drop(bugs::regressions::settle(loaded, outcome)));
+    Ok(MergedResult::Sweep(Box::new(findings)))
 }

@@ -135,7 +135,9 @@ impl Sim {
         let study = sweep::study::Study::new(request, &|_| {}).map_err(Error::of)?;
         check_determinism(&study.plan.candidates, study.plan.seeds.start)?;
         study.plan.check_metrics().map_err(Error::of)?;
-        let findings = study.run(&mut Campaign::new(options.jobs, &(), &NEVER_STOPS)).map_err(Error::of)?;
+        let mut findings =
+            study.run(&mut Campaign::new(options.jobs, &(), &NEVER_STOPS)).map_err(Error::of)?;
+        findings.settle(&|loaded, outcome| drop(bugs::regressions::settle(loaded, outcome)));
         Ok(Sweep {
             document: findings.document(),
             conclusions: findings.conclusions(),

@@ -22,7 +22,7 @@ use crate::tidy::root;
 const SMALL: &str = "solo/restart";
 const IDLE_FAULT: &str = r#"faults+=(when: On(event: Mark("hedged")), fault: Pause)"#;
 const LIGHT: &str = r#"clients[0].load=Closed(think: Fixed("300ms"))"#;
-const RARE_FAULT: &str = r#"faults+=(when: At("1s"), fault: Pause, probability: "0.01%")"#;
+const RARE_FAULT: &str = r#"faults+=(when: At("1s"), fault: Pause, probability: "2%")"#;
 const DOUBTFUL: [&str; 3] = [LIGHT, RARE_FAULT, "checks+=Invariants"];
 /// A dev build compares only runs with fewer events.
 const SHORT_EVENTS: u64 = 1000;

@@ -1,6 +1,6 @@
 //! The rule for verdicts: a doubt makes a run unknown, and a campaign needs enough runs without one.
 
-use scenarios::runner::verdicts::rule::is_enough;
+use scenarios::runner::verdicts::rule::{is_enough, too_many_cut_short};
 use serde_json::Value;
 
 use super::{assert_says, said, squall};
@@ -58,7 +58,7 @@ fn an_untested_fault_is_named_once_with_a_remedy() {
 
 #[test]
 fn a_fault_that_is_left_to_chance_may_miss_a_few_runs() {
-    let rare = "(when:At(2s),target:One,fault:Pause,probability:0.001%)";
+    let rare = "(when:At(2s),target:One,fault:Pause,probability:2%)";
     let beside = format!("{SERVICE} --set load.api=10/s --set faults+={rare}");
     check(&format!("run {beside}"), ("pass", 0));
     check(&format!("explore {beside} --seeds 19"), ("pass", 0));
@@ -109,8 +109,11 @@ fn a_verdict_must_hold_at_both_ends_of_a_range() {
 #[test]
 fn a_load_that_was_never_measured_gives_no_pass() {
     let unknown = format!("run {SERVICE} --set model.Service.services.api.capacity=Unknown(recorded_load");
-    assert_says(&format!("{unknown}:1/s)"), 1, "past the recorded load");
-    check(&format!("{unknown}:50/s)"), ("pass", 0));
+    for window in ["None", "100ms", "60s"] {
+        let window = format!("--set model.Service.window={window}");
+        assert_says(&format!("{unknown}:1/s) {window}"), 1, "past the recorded load");
+        check(&format!("{unknown}:50/s) {window}"), ("pass", 0));
+    }
 }
 
 #[test]
@@ -125,22 +128,62 @@ fn the_latency_of_a_few_successes_is_no_pass() {
     let failing = |share| format!("{run} --set model.Service.services.api.steps=[Fail({share})]");
     check(&failing("2%"), ("pass", 0));
     check(&failing("30%"), ("unknown", 1));
+    check(&format!("{} --set checks+=Count(\"rejected\",0,0)", failing("30%")), ("unknown", 1));
+    check(&format!("{} --set checks+=Available(50%)", failing("30%")), ("pass", 0));
+}
+
+/// A read that times out has failed for certain, and a write has an unknown outcome.
+#[test]
+fn a_timeout_may_be_beyond_any_latency() {
+    let run = "run raft/leader-crash --set faults=[] --set checks=[Latency(share:99%,below:50ms)] \
+               --set clients[0].retry=(timeout:200ms,attempts:1) --set clients[0].workload.operations=[(Read,1)]";
+    check(run, ("pass", 0));
+    assert_says(&format!("{run} --set network.link.loss=1.5%"), 1, "too many operations without a result");
+}
+
+#[test]
+fn a_lost_reply_is_no_operation_after_a_fault() {
+    let run = "run raft/leader-crash --set checks=[Available(50%)] --set clients[0].stop=3s --set network.link.loss=5% \
+               --set clients[0].retry=(timeout:200ms,attempts:1) --set faults=[(when:At(4s),target:All,fault:Crash(KeepAll))]";
+    assert_says(run, 1, "no operation came after it");
+}
+
+#[test]
+fn a_lock_needs_a_second_contender() {
+    let run = "run lock/put-without-compare --set expect=Holds --set clients[0].count=1";
+    assert_says(run, 1, "nobody competed for the lock");
+}
+
+#[test]
+fn a_hunt_needs_half_of_its_runs_to_end() {
+    assert_eq!([50, 51].map(|cut_short| too_many_cut_short(cut_short, 100).is_some()), [false, true]);
+    let hunt = format!("hunt {SERVICE} --set load.api=10/s --by seeds --runs 400 --max-events");
+    assert_says(&format!("{hunt} 193"), 1, "runs short; raise");
+    let untested =
+        format!("hunt {SERVICE} --set load.api=10/s --by seeds --runs 20 --set faults+={NEVER} --max-events");
+    assert_says(&format!("{untested} 220"), 1, "faults[1] was never injected");
+}
+
+#[test]
+fn a_deadlock_at_the_tight_end_of_a_range_withdraws_a_pass() {
+    assert_says("run unknown-deadlock.yaml", 1, "but with web.workers=1:");
 }
 
 #[test]
 fn a_fault_that_is_left_to_chance_needs_no_caveat() {
     for command in ["run", "explore --seeds 2"] {
-        let output = squall(&format!(
-            "{command} {SERVICE} --set faults+=(when:At(2s),fault:Pause,probability:0.001%)"
-        ));
+        let output =
+            squall(&format!("{command} {SERVICE} --set faults+=(when:At(2s),fault:Pause,probability:2%)"));
         assert!(output.status.success() && !said(&output).contains("caveat"), "{}", said(&output));
     }
 }
 
 #[test]
 fn a_trigger_that_is_far_too_rare_is_not_left_to_chance() {
-    let run = format!("run {SERVICE} --set faults+=(when:Randomly(rate:1/h),fault:Pause)");
-    assert_says(&run, 1, "faults[1] was never injected");
+    for rare in ["Randomly(rate:1/h)", "Randomly(rate:1/s),probability:0.001%", "At(2s),probability:0.001%"] {
+        let run = format!("run {SERVICE} --set faults+=(when:{rare},fault:Pause)");
+        assert_says(&run, 1, "faults[1] was never injected");
+    }
 }
 
 #[test]
@@ -156,6 +199,9 @@ fn a_gate_refuses_a_candidate_that_is_not_tested_alike() {
     let compare = format!("compare {SERVICE} --gate availability>=-1% --change");
     assert_says(&format!("{compare} api.workers=2"), 2, "changes nothing");
     assert_says(&format!("{compare} faults=[]"), 2, "fewer faults");
+    let one = "[(when:At(1s),fault:Pause,duration:1s)]";
+    let vary = format!("compare {SERVICE} --gate availability>=-1% --vary faults=[],{one} --baseline 2");
+    assert_says(&vary, 2, "fewer faults");
 }
 
 #[test]

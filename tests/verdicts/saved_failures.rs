@@ -105,23 +105,48 @@ fn a_stored_run_without_evidence_stays_unknown() {
 fn a_failing_exploration_fails_its_replay() {
     let home = Home::new("exploration");
     home.says("explore mine.ron --seeds 2 --out out", 1, "2 failed");
-    home.says("replay out", 1, "2 of these runs have an unexpected result");
+    home.says("replay out", 1, "2 of 2 runs had an unexpected result");
+    home.says(
+        "explore mine.ron --seeds 2 --set faults[0].when=On(event:Crashes) --out none",
+        1,
+        "never injected",
+    );
+    home.says("replay none", 1, "never injected");
 }
 
 /// The power fails in half of the runs.
 #[test]
 fn another_seed_is_no_cure() {
     let home = Home::new("seeds");
-    let scenario = SCENARIO.replace(r#"duration: "1ms")"#, r#"duration: "1ms", probability: "50%")"#);
+    let delay = r#"(when: At("800ms"), target: All, fault: Delay("1ms"))"#;
+    let scenario =
+        SCENARIO.replace(r#"duration: "1ms")"#, &format!(r#"duration: "1ms", probability: "50%"), {delay}"#));
     home.write("mine.ron", &scenario);
     let fails = |seed: &u64| {
         let run = command(&format!("run mine.ron --seed {seed}")).current_dir(&home.0).output();
         said(&run.expect("squall runs")).contains("FAIL")
     };
-    let (failing, other) =
-        ((1..20).find(fails).expect("a seed"), (1..20).find(|seed| !fails(seed)).expect("a seed"));
+    let (failing, other) = (
+        (1..20).find(fails).expect("a seed"),
+        (1..20).find(|seed| !fails(seed) && !fails(&(seed + 1))).expect("a seed"),
+    );
     home.save("bug.capsule", &scenario, "");
     let capsule = fs::read_to_string(home.0.join("bug.capsule")).expect("a file");
     home.write("bug.capsule", &capsule.replace("seed: 1,", &format!("seed: {failing},")));
     home.says(&format!("run bug.capsule --seed {other}"), 1, "is not fixed");
+    for shard in 0..2 {
+        home.says(
+            &format!(
+                "explore bug.capsule --seeds {other}..{} --shard {shard}/2 --out shard{shard}",
+                other + 2
+            ),
+            0,
+            "",
+        );
+    }
+    home.says("merge shard0 shard1", 1, "is not fixed");
+    home.says("replay shard0", 1, "is not fixed");
+    let study = format!("bug.capsule --vary network.link.latency=250us,251us --seeds {other}..{}", other + 1);
+    home.says(&format!("compare {study}"), 1, "does not cure");
+    home.says(&format!("sweep {study} --minimize latency_ms_mean"), 1, "fails in every case");
 }

@@ -41,7 +41,10 @@ impl Hunt {
             doubts.find(|doubt| {
                 matches!(
                     doubt,
-                    Caveat::NoReadAfterWrite | Caveat::EqualValues { .. } | Caveat::NoSuccess { .. }
+                    Caveat::NoReadAfterWrite
+                        | Caveat::EqualValues { .. }
+                        | Caveat::OneContender { .. }
+                        | Caveat::NoSuccess { .. }
                 )
             })
         };

@@ -3,7 +3,7 @@
 use scenarios::format::schema::Scenario;
 use scenarios::runner::caveats::Caveat;
 use scenarios::runner::verdicts::doubts::about_faults;
-use scenarios::runner::verdicts::rule::{is_optional, shortage};
+use scenarios::runner::verdicts::rule::{is_optional, shortage, too_many_cut_short};
 
 use super::{Cause, Hunt};
 
@@ -42,15 +42,26 @@ impl Hunt {
         let runs = self.valid_runs();
         let required = self.undecided.iter().filter(|(name, _)| !is_optional(scenario, name));
         let of_checks = required.filter_map(|(name, open)| shortage(name, runs.saturating_sub(*open), runs));
-        let of_faults = self.caveats.untested_faults(scenario).into_iter().map(|doubt| about_faults(&doubt));
+        let of_faults = self
+            .caveats
+            .untested_faults(scenario)
+            .into_iter()
+            .map(|doubt| format!("in every run, {}", about_faults(&doubt)));
         let is_lasting = |doubt: &&Caveat| {
             matches!(
                 doubt,
                 Caveat::Untested { .. } | Caveat::NotReady { .. } | Caveat::NoReadAfterFault { .. }
             )
         };
-        let lasting = self.caveats.of_every_run().filter(is_lasting).map(ToString::to_string);
-        of_checks.chain(of_faults.chain(lasting).map(|doubt| format!("in every run, {doubt}"))).collect()
+        let lasting =
+            self.caveats.of_too_many_runs().filter(is_lasting).map(|doubt| format!("in most runs, {doubt}"));
+        let cut_short = self.unjudged.get(&Cause::Limit).map_or(0, |limit| limit.runs);
+        too_many_cut_short(cut_short, runs)
+            .into_iter()
+            .chain(of_checks)
+            .chain(of_faults)
+            .chain(lasting)
+            .collect()
     }
 
     fn valid_runs(&self) -> u64 {

@@ -73,6 +73,6 @@ fn confirm(outcome: &mut Outcome, mut checks: Vec<CheckResult>, runs: u64) {
     }
     let detail = format!("the failure is also gone in {} with other seeds and times", counted(runs, "run"));
     checks.push(CheckResult { name: NEARBY.into(), verdict: Verdict::Pass, detail });
-    outcome.caveats.retain(|caveat| !caveat.comes_with_chaos());
+    outcome.caveats.retain(|caveat| !caveat.is_weighed());
     (outcome.checks, outcome.as_expected, outcome.untested) = (checks, true, Vec::new());
 }

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use scenarios::format::ignored::tidy_target;
 use scenarios::format::schema::Scenario;
 use scenarios::runner::links::with_links;
 use sim_core::clients::ClientConfig;
@@ -130,7 +131,8 @@ pub(crate) fn injected_fault(scenario: &Scenario, record: &Record, index: usize)
         _ => Target::Nodes(names),
     };
     let is_momentary = fault.is_momentary() && injection.until == Some(injection.at);
-    let line = PlannedFault::new(Trigger::At(SimDuration(injection.at.0)), target, fault);
+    let mut line = PlannedFault::new(Trigger::At(SimDuration(injection.at.0)), target, fault);
+    tidy_target(&mut line);
     if line.fault == Fault::Restart && !is_momentary {
         return Some(line.lasting(downtime(record, injection)));
     }

@@ -59,6 +59,8 @@ pub(super) fn of_changes(subject: &CheckTarget, history: &History, initial: &Val
         .map(|entry| entry.process);
     if !history.entries.iter().any(shows_change) {
         Some("no write succeeded, and no read saw one; find out why the writes do not complete")
+    } else if reads_only_nothing(history, &is_empty) {
+        Some("no read saw any write; log what each read returned, and read where the clients write")
     } else if matches!(subject, CheckTarget::Objects(Model::Mutex, _))
         && acquirers.next().is_some_and(|first| acquirers.all(|other| other == first))
     {
@@ -68,6 +70,37 @@ pub(super) fn of_changes(subject: &CheckTarget, history: &History, initial: &Val
     } else {
         None
     }
+}
+
+/// Returns whether several reads began after a write had completed, and no read found anything. Without real time, all
+/// of them could come first.
+fn reads_only_nothing(history: &History, is_empty: &dyn Fn(&Value) -> bool) -> bool {
+    /// Fewer reads often miss a write by design, as in the examples of papers.
+    const READS_MIN: usize = 5;
+    let successes = || history.entries.iter().filter(|entry| entry.is_ok());
+    let writes = successes().filter(|entry| !entry.operation.call.is_read_only());
+    let Some(written) = writes.map(|entry| entry.completed_index).min() else { return false };
+    let mut late = 0;
+    for entry in successes() {
+        let (plain, steps) = match (&entry.operation.call, &entry.outcome) {
+            (_, Outcome::Ok(Answer::Txn(steps))) => (None, steps.as_slice()),
+            (Call::Read, _) => (entry.value(), &[][..]),
+            (Call::Write(_), _) => continue,
+            // The replies to other calls show the state in their own ways.
+            _ => return false,
+        };
+        let of_steps = steps.iter().filter_map(|step| match step {
+            MicroOp::Read(_, value) => value.as_ref(),
+            MicroOp::Write(..) | MicroOp::Append(..) => None,
+        });
+        for value in of_steps.chain(plain) {
+            if !is_empty(value) {
+                return false;
+            }
+            late += usize::from(entry.invoked_index > written);
+        }
+    }
+    late >= READS_MIN
 }
 
 /// Returns whether most acknowledged additions ended after the last successful read of their set began.

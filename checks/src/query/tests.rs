@@ -70,6 +70,37 @@ fn a_bank_needs_a_transfer_that_took_effect() {
 }
 
 #[test]
+fn a_read_of_nil_finds_no_accounts_and_a_counter_of_0() {
+    let transfer = "{:from 0 :to 1 :amount 1}";
+    let operations = [
+        ["read", "nil", "ok", "{0 5, 1 5}"],
+        ["transfer", transfer, "ok", transfer],
+        ["read", "nil", "ok", "nil"],
+        ["read", "nil", "ok", "{0 4, 1 6}"],
+    ];
+    assert_eq!(ask_in_turn("bank", &operations), "fail");
+    for (last, expected) in [("1", "pass"), ("nil", "fail")] {
+        let operations = [["read", "nil", "ok", "nil"], ["add", "1", "ok", "1"], ["read", "nil", "ok", last]];
+        assert_eq!(ask_in_turn("counter-bounds", &operations), expected, "{last}");
+    }
+}
+
+#[test]
+fn serializability_needs_a_read_that_saw_a_write() {
+    let event = |process: u32, step: &str| {
+        ["invoke", "ok"]
+            .map(|kind| format!("{{:process {process} :type :{kind} :f :txn :value [{step}]}}\n"))
+            .concat()
+    };
+    let words =
+        QueryArgs { model: "list-append", consistency: &["serializable".into()], ..QueryArgs::default() };
+    for (misses, last, expected) in [(3, "[]", "pass"), (4, "[]", "unknown"), (4, "[1]", "pass")] {
+        let reads = event(1, "[:r :x []]").repeat(misses) + &event(1, &format!("[:r :x {last}]"));
+        assert_eq!(ask(&(event(0, "[:append :x 1]") + &reads), &words), expected, "{misses} {last}");
+    }
+}
+
+#[test]
 fn a_transaction_without_its_steps_has_unknown_reads() {
     for (model, write, read) in
         [("rw-register", "[[:w :x 1]]", "[[:r :x 1]]"), ("list-append", "[[:append :x 1]]", "[[:r :x [1]]]")]

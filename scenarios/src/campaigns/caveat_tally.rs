@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use crate::format::schema::Scenario;
 use crate::runner::caveats::Caveat;
 use crate::runner::verdicts::faults;
+use crate::runner::verdicts::rule::is_enough;
 
 /// Maximum number of candidates that a sentence names.
 const LABELS_MAX: usize = 3;
@@ -53,16 +54,28 @@ impl CaveatTally {
         self.entries.iter().any(|entry| entry.caveat.is_policy_error())
     }
 
-    /// Returns the caveats that every run has.
-    pub fn of_every_run(&self) -> impl Iterator<Item = &Caveat> {
-        self.entries.iter().filter(|entry| entry.runs == self.runs).map(|entry| &entry.caveat)
+    /// Returns the caveats that leave too few runs for a pass.
+    pub fn of_too_many_runs(&self) -> impl Iterator<Item = &Caveat> {
+        let runs = self.whole_runs();
+        let is_common = move |entry: &&Entry| !is_enough(runs.saturating_sub(entry.runs), runs);
+        self.entries.iter().filter(is_common).map(|entry| &entry.caveat)
+    }
+
+    /// A run that a limit has cut short says nothing of what it has tested.
+    fn whole_runs(&self) -> u64 {
+        let cut_short = self.entries.iter().find(|entry| matches!(entry.caveat, Caveat::Limit { .. }));
+        self.runs - cut_short.map_or(0, |entry| entry.runs)
     }
 
     /// Returns the caveats of the faults that no run has tested, which make a pass unknown. All runs must have the
     /// faults of `scenario`.
     #[must_use]
     pub fn untested_faults(&self, scenario: &Scenario) -> Vec<Caveat> {
-        faults::untested(scenario, self.entries.iter().map(|entry| (&entry.caveat, entry.runs)), self.runs)
+        faults::untested(
+            scenario,
+            self.entries.iter().map(|entry| (&entry.caveat, entry.runs)),
+            self.whole_runs(),
+        )
     }
 
     /// Drops the doubts, for a result whose verdict states them. Also drops the misses of faults that are left to chance.
@@ -74,6 +87,13 @@ impl CaveatTally {
                 && entry.caveat.clone().without_chance_faults(scenario).is_some()
                 && !untested.iter().any(|doubt| doubt.is_like(&entry.caveat))
         });
+        self
+    }
+
+    /// Drops the doubts about checks, for a study that judges a metric.
+    #[must_use]
+    pub fn without_checks(mut self) -> CaveatTally {
+        self.entries.retain(|entry| !entry.caveat.is_doubt() && entry.caveat != Caveat::NoCheck);
         self
     }
 

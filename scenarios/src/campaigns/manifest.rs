@@ -35,6 +35,9 @@ pub struct ManifestEntry {
     pub set: Vec<String>,
     /// Hash of the scenario's text, a key of `RunManifest::texts`.
     text: String,
+    /// The seed and the check of a capsule's failure, which the other seeds cannot show to be fixed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    saved_failure: Option<(u64, String)>,
 }
 
 impl ManifestEntry {
@@ -90,7 +93,9 @@ impl RunManifest {
         }
         let text = format!("{:016x}", content_hash(&loaded.text));
         self.texts.entry(text.clone()).or_insert_with(|| loaded.text.clone());
-        let variant = ManifestEntry { name: loaded.name.clone(), set: loaded.overrides.clone(), text };
+        let saved_failure = loaded.seed.zip(loaded.saved_failure.clone());
+        let variant =
+            ManifestEntry { name: loaded.name.clone(), set: loaded.overrides.clone(), text, saved_failure };
         self.scenarios.insert(loaded.hash.clone(), variant);
         true
     }
@@ -118,6 +123,7 @@ impl RunManifest {
         else {
             return Err(ScenarioError::Folder(format!("{RUN_MANIFEST} has no scenario {hash}")));
         };
-        ValidScenario::stored(&variant.name, text, &variant.set)
+        let (seed, saved_failure) = variant.saved_failure.clone().unzip();
+        Ok(ValidScenario { seed, saved_failure, ..ValidScenario::stored(&variant.name, text, &variant.set)? })
     }
 }

@@ -72,11 +72,6 @@ impl Summarize for LoggedRun {
 }
 
 impl LoggedRun {
-    #[must_use]
-    pub fn is_unexpected(&self) -> bool {
-        self.run.as_ref().is_none_or(SeedSummary::is_unexpected)
-    }
-
     pub fn into_seed_run(self, seed: u64) -> SeedRun {
         SeedRun { seed, result: self.run.ok_or(self.panic.unwrap_or_default()) }
     }

@@ -260,8 +260,9 @@ fn a_deployment_recovers_from_random_faults() {
         "Partition(shape: Halves)",
     ];
     let line = |kind: &str| {
+        let target = if kind.contains("Halves") { "All" } else { "Some(2)" };
         format!(
-            r#"(when: Every(gap: Exponential(mean: "60s"), until: "200s"), target: Some(2), fault: {kind},
+            r#"(when: Every(gap: Exponential(mean: "60s"), until: "200s"), target: {target}, fault: {kind},
                 duration: Uniform(min: "1s", max: "70s")),"#
         )
     };

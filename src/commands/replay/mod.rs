@@ -256,10 +256,8 @@ fn verify_folder(args: &ReplayArgs, dir: &Path) -> Result<u8, CliError> {
     if !found.differences.is_empty() {
         return Ok(3);
     }
-    if found.unexpected > 0 {
-        say!("squall: {} of these runs have an unexpected result; --seed N replays one", found.unexpected);
-    }
-    Ok(u8::from(campaign.is_stopped() || found.unexpected > 0))
+    found.unexpected.iter().for_each(|message| say!("squall: {message}"));
+    Ok(u8::from(campaign.is_stopped() || !found.unexpected.is_empty()))
 }
 
 fn summary(found: &VerifyResult) -> String {

@@ -78,7 +78,8 @@ pub fn sweep(args: &SweepArgs) -> Result<ExitCode, CliError> {
         campaign.close()?;
         return campaign::end_shard(folder, &Manifest::of_sweep(&study), found.stopped);
     }
-    let findings = meter.follow(|| study.run(&mut campaign))?;
+    let mut findings = meter.follow(|| study.run(&mut campaign))?;
+    findings.settle(&|loaded, outcome| drop(bugs::regressions::settle(loaded, outcome)));
     let written = campaign::finish(&mut campaign, folder.as_ref(), |item| write_result(item, &findings));
     print(&findings, written, Detail::of(args.json, args.all))?;
     Ok(exit_code(&findings))

@@ -1,5 +1,6 @@
 //! The faults behind the names of `--nemesis`.
 
+use scenarios::runner::verdicts::faults::INJECTIONS_MIN;
 use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::{Crash, Distribution, PartitionShape, Ratio, SimDuration, Target};
 
@@ -7,8 +8,6 @@ use super::options::Nemesis;
 
 /// Share of the messages that `loss` drops and `duplicate` repeats.
 const SHARE: f64 = 0.2;
-/// The longest mean gap between recurring partitions, in lengths of the test.
-const GAP_MAX: f64 = 50.0;
 
 /// Returns the fault plan. Each nemesis is active about half of the time, in turns of `interval` on average.
 pub fn faults(
@@ -34,7 +33,7 @@ pub fn faults(
                 PlannedFault::new(Trigger::At(SimDuration::ZERO), Target::One, Fault::partition(shape));
             plan.push(PlannedFault { duration: lasts.clone(), ..first });
             // Such an interval asks for one partition throughout, and no run would test the later ones.
-            if mean > time_limit.times(GAP_MAX) {
+            if time_limit < mean.times(INJECTIONS_MIN) {
                 continue;
             }
         }

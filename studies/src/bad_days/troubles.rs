@@ -151,7 +151,7 @@ fn splits(part: &Part) -> Vec<BadDay> {
         let others: Vec<String> = names.filter(|name| **name != node.name).cloned().collect();
         let fault = faults::split(vec![node.name.clone()], others);
         let name = format!("{} cut off from its peers", node.name);
-        let event = Event::lasting(part.target(Reach::All), fault);
+        let event = Event::lasting(Target::All, fault);
         let day = BadDay::of(Failure::Split, part.group(), name, event);
         BadDay { node: Some(index), severity: Severe, duty: Searched, ..day }
     };

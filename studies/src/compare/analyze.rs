@@ -149,22 +149,22 @@ fn proven(mut bound: Bound, may_win: &[bool]) -> Bound {
 
 /// Judges each candidate by its own runs, since another may lack the metric.
 fn bound(requirement: &Requirement, plan: &Plan, runs: &RunTable, seeds: &[u64]) -> Bound {
-    let values = |candidate: usize| -> Vec<f64> {
-        seeds.iter().filter_map(|&seed| runs.value(RunKey { seed, candidate }, &requirement.metric)).collect()
+    let runs_of = |candidate: usize| {
+        Vec::from_iter(seeds.iter().filter_map(|&seed| runs.get(RunKey { seed, candidate })))
     };
-    let values: Vec<Vec<f64>> = (0..plan.candidates.len()).map(values).collect();
-    let decide =
-        |own: &Vec<f64>| if own.is_empty() { Decision::Fails } else { requirement.decide(own, plan.looks) };
-    let by_interval: Vec<Decision> = values.iter().map(decide).collect();
-    let kept = |(decision, own): (&Decision, &Vec<f64>)| {
-        (*decision != Decision::Undecided && !own.is_empty()).then_some(*decision == Decision::Passes)
+    let all: Vec<Vec<&RunSummary>> = (0..plan.candidates.len()).map(runs_of).collect();
+    let by_interval: Vec<Decision> = all.iter().map(|own| requirement.decide(own, plan.looks)).collect();
+    let kept = |(decision, own): (&Decision, &Vec<&RunSummary>)| {
+        let has_metric = own.iter().any(|run| run.value(&requirement.metric).is_some());
+        (*decision != Decision::Undecided && has_metric).then_some(*decision == Decision::Passes)
     };
-    let broken = |own: &Vec<f64>| own.iter().filter(|value| !requirement.holds(**value)).count() as u64;
+    let broken =
+        |own: &Vec<&RunSummary>| own.iter().filter(|run| requirement.is_broken_by(run)).count() as u64;
     Bound {
         text: requirement.text.clone(),
-        kept: by_interval.iter().zip(&values).map(kept).collect(),
+        kept: by_interval.iter().zip(&all).map(kept).collect(),
         by_interval,
-        broken_worlds: values.iter().map(broken).collect(),
+        broken_worlds: all.iter().map(broken).collect(),
     }
 }
 

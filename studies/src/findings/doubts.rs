@@ -12,7 +12,7 @@ use scenarios::runner::verdicts::rule::shortage;
 
 use crate::varied::varied;
 
-/// The availability below which a run is down. If all runs are, no candidate can be worse than another.
+/// The availability below which a candidate is down. If all are, none can be worse than another.
 const AVAILABILITY_MIN: f64 = 0.1;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -67,17 +67,19 @@ impl Evidence<'_> {
     pub(crate) fn doubt(self, judged: &[usize], counts: &dyn Fn(&String) -> bool) -> Option<Doubt> {
         let runs = || judged.iter().flat_map(|candidate| self.runs_of(*candidate));
         let has_clients = |own: &usize| !self.candidates[*own].loaded.scenario.clients.is_empty();
-        let has_success =
-            |run: &RunSummary| run.value(AVAILABILITY).is_some_and(|share| share >= AVAILABILITY_MIN);
+        let is_down = |own: &usize| {
+            let shares = Vec::from_iter(self.runs_of(*own).map(|run| run.value(AVAILABILITY).unwrap_or(0.0)));
+            has_clients(own) && shares.iter().sum::<f64>() < AVAILABILITY_MIN * shares.len() as f64
+        };
         runs().next()?;
         if runs().any(|run| run.limit.is_some()) {
             return Some(Doubt::CutShort);
         }
-        if judged.iter().all(has_clients) && runs().all(|run| run.panic.is_none() && !has_success(run)) {
+        if judged.iter().all(is_down) && runs().all(|run| run.panic.is_none()) {
             return Some(Doubt::NoSuccess);
         }
-        // The faults of a saved run are those that a hunt drew, and its seed is the test.
-        if self.candidates.iter().all(|own| own.loaded.seed.is_some()) {
+        // The faults of a saved failure are those that a hunt drew, and its seed is the test.
+        if self.candidates.iter().all(|own| own.loaded.saved_failure.is_some()) {
             return None;
         }
         let all: Option<Vec<Caveat>> =
@@ -100,7 +102,7 @@ impl Evidence<'_> {
     pub(crate) fn escape(self, candidate: usize) -> Option<Doubt> {
         let fault =
             self.untested_fault(candidate).filter(|own| matches!(own, Caveat::FaultNeverInjected { .. }))?;
-        let is_meant = self.candidates[candidate].loaded.seed.is_some()
+        let is_meant = self.candidates[candidate].loaded.saved_failure.is_some()
             || varied(self.candidates).iter().any(|setting| setting.path.starts_with("faults"));
         (!is_meant).then_some(Doubt::Faults(fault))
     }
@@ -159,7 +161,7 @@ impl fmt::Display for Doubt {
             Doubt::NoVerdict => {
                 f.write_str("to get a verdict at every value, narrow the range or lengthen the run")
             }
-            Doubt::NoSuccess => f.write_str("almost no operation succeeded in any run; check the load and run.duration"),
+            Doubt::NoSuccess => f.write_str("almost no operation succeeded; check the load and run.duration"),
             Doubt::CutShort => f.write_str("some runs were cut short; raise run.limits"),
             Doubt::NoEffect => f.write_str(
                 "all candidates have the same runs; add a load or a fault under which their difference matters",

@@ -48,6 +48,7 @@ struct Rerun {
     checks: Vec<CheckResult>,
     /// The names of the scenario's own checks. Others, such as a panic, have a result only if they fail.
     declared: Vec<String>,
+    is_saved_failure: bool,
 }
 
 /// The effect of a change on a run that fails.
@@ -91,18 +92,30 @@ impl Rerun {
 impl SavedRun {
     /// Returns `None` unless all candidates have the seed of one saved run.
     pub fn of(candidates: &[Candidate]) -> Option<SavedRun> {
-        SavedRun::settled(candidates, &|_, _| {})
+        SavedRun::run(candidates, &|_, _| {})
     }
 
-    /// Like `of`. `settle` judges the run of a saved failure that is gone by the runs near it.
-    pub(crate) fn settled(candidates: &[Candidate], settle: Settle<'_>) -> Option<SavedRun> {
+    /// Lets `settle` judge the run of a saved failure that is gone by the runs near it.
+    pub(crate) fn settle(self, candidates: &[Candidate], settle: Settle<'_>) -> SavedRun {
+        let is_failure = self.candidates.iter().any(|own| own.is_saved_failure);
+        is_failure.then(|| SavedRun::run(candidates, settle)).flatten().unwrap_or(self)
+    }
+
+    fn run(candidates: &[Candidate], settle: Settle<'_>) -> Option<SavedRun> {
         let seed = candidates.first()?.loaded.seed;
         let seed = seed.filter(|_| candidates.iter().all(|candidate| candidate.loaded.seed == seed))?;
         let rerun = |Candidate { label, loaded }: &Candidate| {
             let mut outcome = attempt(loaded, seed);
             settle(loaded, &mut outcome);
             let declared = loaded.scenario.all_checks().map(|check| check.name()).collect();
-            Rerun { label: label.clone(), verdict: outcome.verdict(), checks: outcome.checks, declared }
+            let is_saved_failure = loaded.saved_failure.is_some();
+            Rerun {
+                label: label.clone(),
+                verdict: outcome.verdict(),
+                checks: outcome.checks,
+                declared,
+                is_saved_failure,
+            }
         };
         Some(SavedRun { seed, candidates: candidates.iter().map(rerun).collect() })
     }
@@ -169,6 +182,12 @@ impl SavedRun {
 
     pub fn fails_with(&self, candidate: usize) -> bool {
         self.candidates[candidate].failed().next().is_some()
+    }
+
+    /// Returns whether the run is a failure that a hunt has saved, and a candidate shows no fix for it.
+    pub(crate) fn is_unfixed(&self, candidate: usize) -> bool {
+        let own = &self.candidates[candidate];
+        own.is_saved_failure && own.nearby().is_none_or(|nearby| nearby.verdict != Verdict::Pass)
     }
 
     /// Returns whether a candidate is free of the baseline's failure, with the saved seed and with those in `runs`. If the

@@ -4,7 +4,6 @@ use scenarios::campaigns::caveat_tally::CaveatTally;
 use scenarios::campaigns::{Campaign, RunTable};
 use scenarios::format::error::ScenarioError;
 use scenarios::format::validated::ValidScenario;
-use scenarios::runner::caveats::Caveat;
 
 use super::setup::Setup;
 use super::{Probe, Region, Search, StabilityMap, Threshold};
@@ -51,9 +50,7 @@ impl Findings {
 
     fn new(setup: Setup, mut map: StabilityMap, trials: &Trials) -> Findings {
         let labels: Vec<String> = trials.probes.iter().map(|probe| probe.settings.join(" ")).collect();
-        // The search judges a metric, and it removes the trigger itself.
-        let caveats = trials.runs.caveats(|probe| Some(labels.get(probe)?));
-        let caveats = caveats.without(&Caveat::NoCheck).without(&Caveat::NothingToRecoverFrom);
+        let caveats = trials.runs.caveats(|probe| Some(labels.get(probe)?)).without_checks();
         let checks = FailedChecks::of(labels, &trials.runs).without_undecided();
         map.conclusions.extend(checks.sentences("trials"));
         let is_overloaded = !map.columns.is_empty()

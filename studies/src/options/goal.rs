@@ -6,6 +6,8 @@ use checks::metric::descriptor::Better;
 use checks::metric::direction::better;
 use checks::metric::failure_rate::FailureRate;
 use checks::metric::{self, declaration, is_known};
+use scenarios::campaigns::RunSummary;
+use scenarios::campaigns::run_summary::AVAILABILITY;
 use scenarios::syntax::nearest;
 use serde::{Deserialize, Serialize};
 
@@ -79,10 +81,21 @@ impl Requirement {
         mean == self.bound && self.or_equal || if self.below { mean < self.bound } else { mean > self.bound }
     }
 
-    /// Decides whether the mean behind these values satisfies the bound.
-    pub(crate) fn decide(&self, values: &[f64], looks: Looks) -> Decision {
+    /// Returns whether a run breaks the bound. It also does if it lacks the metric because no operation succeeded.
+    pub(crate) fn is_broken_by(&self, run: &RunSummary) -> bool {
+        run.value(&self.metric).map_or(run.value(AVAILABILITY) == Some(0.0), |value| !self.holds(value))
+    }
+
+    /// Decides whether the mean behind these runs satisfies the bound.
+    pub(crate) fn decide(&self, runs: &[&RunSummary], looks: Looks) -> Decision {
         let sign = if self.below { 1.0 } else { -1.0 };
-        let excess: Vec<f64> = values.iter().map(|value| sign * (value - self.bound)).collect();
+        let values = runs.iter().filter_map(|run| run.value(&self.metric));
+        let excess: Vec<f64> = values.map(|value| sign * (value - self.bound)).collect();
+        if excess.is_empty()
+            || runs.iter().any(|run| run.value(&self.metric).is_none() && self.is_broken_by(run))
+        {
+            return Decision::Fails;
+        }
         let sample = Sample {
             excess: &excess,
             tolerance: if self.or_equal { 0.0 } else { -f64::MIN_POSITIVE },

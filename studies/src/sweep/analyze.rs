@@ -33,6 +33,10 @@ pub struct Sweep {
     pub front: Vec<usize>,
     /// Sensitivity to the parameters, by metric name.
     pub sensitivity: IndexMap<String, Sensitivity>,
+    /// For each point, whether it finishes enough of its work to be recommended.
+    pub(super) may_win: Vec<bool>,
+    /// Whether the seeds leave open if some point meets the bounds.
+    pub(super) has_undecided: bool,
     /// Summary sentences.
     pub conclusions: Vec<String>,
     /// True if the sweep was interrupted before all runs finished.
@@ -159,8 +163,9 @@ pub(super) fn judge(
     for own in unproven {
         points[own.point].breaks.push(own.bound.clone());
     }
-    // Consider only the points with the most runs. Successive halving dropped the others in earlier rounds.
-    let max_runs = points.iter().map(|point| point.worlds).max().unwrap_or(0);
+    // Consider only the remaining points with the most runs. Successive halving dropped the others in earlier rounds.
+    let remaining = (0..points.len()).filter(|point| unproven.iter().all(|own| own.point != *point));
+    let max_runs = remaining.map(|point| points[point].worlds).max().unwrap_or(0);
     let last: Vec<usize> = (0..points.len()).filter(|c| points[*c].worlds == max_runs).collect();
     let order = ranked(plan, known, &last, plan.seeds.start..plan.seeds.start + max_runs);
     // A point that does worse on its checks than another cannot be the best.
@@ -199,9 +204,11 @@ pub(super) fn judge(
         .iter()
         .filter_map(|metric| Some((metric.clone(), sensitivity(plan, known, metric)?)))
         .collect();
-    let mut sweep = Sweep { points, best, confirmed, front, sensitivity, conclusions: Vec::new(), stopped };
+    let (has_undecided, conclusions) = (unproven.iter().any(Unproven::is_undecided), Vec::new());
+    let mut sweep =
+        Sweep { points, best, confirmed, front, sensitivity, may_win, has_undecided, conclusions, stopped };
     if !stopped {
-        sweep.conclusions = conclude(plan, known, &sweep, &undone, &may_win, &shortfalls);
+        sweep.conclusions = conclude(plan, known, &sweep, &undone, &sweep.may_win, &shortfalls);
         sweep.conclusions.extend(unproven.iter().map(|own| own.sentence(plan)));
     }
     sweep
@@ -267,17 +274,15 @@ impl Sweep {
         if plan.spec.objective.is_some() || plan.requirements.is_empty() {
             return self.best;
         }
-        let within = (0..self.points.len()).filter(|point| self.points[*point].breaks.is_empty());
+        let within = (0..self.points.len())
+            .filter(|point| self.points[*point].breaks.is_empty() && self.may_win[*point]);
         within.min_by_key(|point| self.points[*point].unexpected)
     }
 
     /// Returns true if the sweep ran to its end, but no point meets the bounds or qualifies as the best.
     #[must_use]
     pub fn is_infeasible(&self, plan: &Plan) -> bool {
-        let has_winner = match plan.spec.objective {
-            Some(_) => self.best.is_some(),
-            None => self.points.iter().any(|point| point.breaks.is_empty()),
-        };
-        !self.stopped && !has_winner
+        let needs_winner = plan.spec.objective.is_some() || !plan.requirements.is_empty();
+        !self.stopped && needs_winner && self.winner(plan).is_none()
     }
 }

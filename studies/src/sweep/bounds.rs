@@ -13,6 +13,8 @@ pub(super) struct Proof {
     pub(super) unproven: Vec<Unproven>,
     /// The first seed that no point has run.
     pub(super) end: u64,
+    /// The added runs that a panic or a policy has ended.
+    pub(super) errors: Vec<(RunKey, RunSummary)>,
 }
 
 /// A bound that a point's mean meets on the sweep's seeds, but further seeds do not confirm.
@@ -40,7 +42,7 @@ pub(super) fn prove(
     until: u64,
     mut campaign: Option<&mut Campaign<'_>>,
 ) -> Proof {
-    let mut all = Vec::new();
+    let (mut all, mut errors) = (Vec::new(), Vec::new());
     let mut end = until;
     while !plan.requirements.is_empty() && campaign.as_ref().is_none_or(|own| !own.is_stopped()) {
         let sweep = analyze::judge(plan, runs, (until, until..until), &all, false);
@@ -48,12 +50,14 @@ pub(super) fn prove(
         let mut added = RunTable::default();
         let unproven = test(plan, runs, &mut added, (point, &sweep.points[point]), campaign.as_deref_mut());
         end = added.iter().map(|(key, ..)| key.seed.saturating_add(1)).fold(end, u64::max);
+        let ended = added.iter().filter(|(_, run, _)| run.panic.is_some() || run.has_policy_error());
+        errors.extend(ended.map(|(key, run, _)| (key, run.clone())));
         match unproven {
             Some(unproven) => all.push(unproven),
             None => break,
         }
     }
-    Proof { unproven: all, end }
+    Proof { unproven: all, end, errors }
 }
 
 fn test(
@@ -79,7 +83,7 @@ fn test(
             let keys = (plan.seeds.start..end(seeds)).map(|seed| RunKey { seed, candidate: point });
             let whole =
                 keys.filter_map(|key| runs.get(key).or(added.get(key))).filter(|run| run.limit.is_none());
-            bound.decide(&Vec::from_iter(whole.filter_map(|run| run.value(&bound.metric))), looks)
+            bound.decide(&Vec::from_iter(whole), looks)
         };
         let open = plan.requirements.iter().map(|bound| (bound, decide(bound)));
         let open = open.filter(|(_, decision)| *decision != Decision::Passes);
@@ -99,6 +103,10 @@ fn test(
 }
 
 impl Unproven {
+    pub(super) fn is_undecided(&self) -> bool {
+        matches!(self.obstacle, Obstacle::Interval { decision: Decision::Undecided, .. })
+    }
+
     pub(super) fn sentence(&self, plan: &Plan) -> String {
         let Unproven { point, bound, obstacle } = self;
         let label = &plan.candidates[*point].label;

@@ -32,6 +32,8 @@ pub struct Document {
     pub thresholds: Option<Vec<OnsetEntry>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub saved_run: Option<SavedRunEntry>,
+    /// `pass`, `fail` or `unknown`.
+    pub verdict: &'static str,
     /// The reason why the answer is unknown.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub doubt: Option<String>,
@@ -91,6 +93,7 @@ impl Findings {
             failed_checks: self.checks.entries(),
             thresholds: self.thresholds.as_ref().map(|found| found.entries(plan)),
             saved_run: self.saved_run.as_ref().map(|run| run.entry(None)),
+            verdict: self.verdict().name(),
             doubt: self.doubt.as_ref().map(ToString::to_string),
             conclusions: self.conclusions(),
             caveats: self.caveats.clone(),

@@ -10,7 +10,8 @@ use crate::findings::curves::Layout;
 use crate::findings::doubts::{Doubt, Evidence, other_caveats};
 use crate::findings::failed_checks::FailedChecks;
 use crate::findings::has_error;
-use crate::findings::saved_run::SavedRun;
+use crate::findings::saved_run::{SavedRun, Settle};
+use crate::looks::Decision;
 use crate::options::parameter::Values;
 use crate::varied::caveats;
 
@@ -66,6 +67,11 @@ impl Findings {
         Findings { plan, result, runs, metrics, curves, caveats, checks, thresholds, doubt, saved_run }
     }
 
+    /// Judges each cure of a saved failure again, by the runs near it.
+    pub fn settle(&mut self, settle: Settle<'_>) {
+        self.saved_run = self.saved_run.take().map(|run| run.settle(&self.plan.candidates, settle));
+    }
+
     /// Returns the caveats that the answer does not state.
     pub fn other_caveats(&self) -> Vec<String> {
         other_caveats(self.caveats.clone(), self.doubt.as_ref(), &self.runs).sentences()
@@ -96,7 +102,7 @@ impl Findings {
     }
 
     /// Returns false if the answer is unknown, an error has ended a run, no point meets the bounds, or the winner has
-    /// unexpected results. A search for a threshold needs a value that passes, unless the scenario expects the failure.
+    /// unexpected results or still has a saved failure. A search for a threshold needs a value that passes, unless the scenario expects the failure.
     pub fn is_as_expected(&self) -> bool {
         let Findings { plan, result, runs, thresholds, .. } = self;
         let is_unexpected =
@@ -109,7 +115,25 @@ impl Findings {
             && !has_error(runs)
             && !result.is_infeasible(plan)
             && !result.winner(plan).is_some_and(is_unexpected)
+            && !result
+                .winner(plan)
+                .zip(self.saved_run.as_ref())
+                .is_some_and(|(point, run)| run.is_unfixed(point))
             && !thresholds.as_ref().is_some_and(always_fails)
+    }
+
+    pub(super) fn verdict(&self) -> Decision {
+        let result = &self.result;
+        if self.is_as_expected() && !result.stopped {
+            Decision::Passes
+        } else if result.stopped
+            || self.doubt.is_some()
+            || result.has_undecided && result.is_infeasible(&self.plan)
+        {
+            Decision::Undecided
+        } else {
+            Decision::Fails
+        }
     }
 }
 

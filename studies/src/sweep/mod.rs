@@ -206,11 +206,12 @@ impl Plan {
             self.run_stage(&left, more, &mut runs, campaign);
         }
         let is_whole = self.part == SeedShard::WHOLE;
-        let Proof { unproven, end } = if is_whole {
+        let Proof { unproven, end, errors } = if is_whole {
             bounds::prove(self, &runs, until, Some(campaign))
         } else {
-            Proof { unproven: Vec::new(), end: until }
+            Proof { unproven: Vec::new(), end: until, errors: Vec::new() }
         };
+        runs.add(errors);
         let fresh = end..end.saturating_add(self.confirm);
         if self.confirm > 0 && !campaign.is_stopped() {
             let order = analyze::ranked(self, &runs, &self.all_indexes(), self.seeds.start..until);

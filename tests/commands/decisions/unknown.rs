@@ -208,3 +208,56 @@ fn a_search_for_a_trigger_must_be_able_to_find_one() {
     let output = bench.squall(&[&reversed[..], &common[..]].concat());
     assert!(code(&output) == 2 && err(&output).contains("'availability_after>=0.95'"), "{}", err(&output));
 }
+
+#[test]
+fn a_run_that_serves_nothing_breaks_a_bound_on_latency() {
+    let bench = small("nothing");
+    let often =
+        r#"--change=faults=[(when: At(0s), target: Group("web"), fault: Crash(KeepAll), probability: 50%)]"#;
+    let bound =
+        ["--metric=latency_ms_p99", "--require=latency_ms_p99<900", "--set=run.drain=0s", "--seeds=60"];
+    let (exit, found) = ask(&bench, "compare", &[&[often], &bound[..]].concat());
+    assert_eq!(
+        (exit, &found["verdict"], &found["bounds"][0]["broken"][0]),
+        (1, &"fail".into(), &"after".into())
+    );
+}
+
+#[test]
+fn an_open_bound_is_unknown() {
+    let bench = small("open");
+    let bound = ["--metric=availability", "--require=availability>=90%"];
+    let (exit, found) = ask(
+        &bench,
+        "compare",
+        &[&["--change=fail=10%", "--seeds=20", "--seeds-max=60"], &bound[..]].concat(),
+    );
+    assert_eq!((exit, &found["verdict"]), (1, &"unknown".into()));
+    let (exit, found) = ask(&bench, "sweep", &[&["--vary=fail=0%,50%"], &bound[..]].concat());
+    assert_eq!((exit, &found["verdict"]), (0, &"pass".into()));
+}
+
+#[test]
+fn a_point_that_leaves_work_undone_meets_no_bound() {
+    let bench = small("undone");
+    let overloaded = ["--vary=web.workers=1,2", "--set=load.web=300/s", "--set=run.drain=0s"];
+    let patient = "--set=model.Service.users.calls[0].policies=[Timeout(60s)]";
+    let bound = ["--metric=latency_ms_p99", "--require=latency_ms_p99<60000", patient];
+    assert_eq!(ask(&bench, "sweep", &[&overloaded[..], &bound[..]].concat()).0, 1);
+}
+
+#[test]
+fn a_stored_run_that_is_no_failure_needs_evidence() {
+    let bench = small("stored");
+    bench.squall(&["run", "model.yaml", NEVER, "--out=run"]);
+    let output =
+        bench.squall(&["compare", "run/run.capsule", "--change=web.workers=10", AVAILABLE, "--json"]);
+    assert_eq!((code(&output), &json(&output)["verdict"]), (1, &"unknown".into()));
+}
+
+#[test]
+fn candidates_that_are_all_down_pass_no_gate() {
+    let (exit, found) = ask(&small("down"), "compare", &["--set=fail=97%", "--change=web.workers=10", P99]);
+    assert_eq!(exit, 1);
+    assert!(found.to_string().contains("almost no operation succeeded"), "{found}");
+}

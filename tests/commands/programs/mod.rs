@@ -76,7 +76,7 @@ fn check<'a>(document: &'a Value, name: &str) -> &'a Value {
 #[test]
 fn a_test_whose_fault_never_fires_has_no_verdict_with_one_seed_or_with_several() {
     let project = Project::new("caveats", COUNTER);
-    let idle = r#"--set faults+=(when:At(1s),probability:0.001%,target:One,fault:Pause)"#;
+    let idle = r#"--set faults+=(when:At(1s),probability:2%,target:One,fault:Pause)"#;
     for options in [idle.into(), format!("{idle} --seeds 2")] {
         let output = project.test(&options);
         let mentions = out(&output).matches("the pause of one node at 1s was never injected").count();

@@ -157,3 +157,14 @@ fn a_nemesis_goes_by_its_own_name() {
     ));
     assert!(shown.contains("never injected") && !shown.contains("faults["), "{shown}");
 }
+
+#[test]
+fn a_kill_needs_a_request_after_the_restart() {
+    for (down, expected) in [("100ms", 0), ("9s", 1)].into_iter().filter(|_| has_virtual_time()) {
+        let kill = format!("--set faults=[(when:At(1s),target:All,fault:Crash(KeepAll),duration:{down})]");
+        let test = format!("test -w echo --bin sh --node-count 1 --time-limit 3 {kill} node.sh");
+        let output = Project::new("late-restart", ECHO).squall(&test);
+        assert_eq!(code(&output), expected, "{}", out(&output));
+        assert_eq!(out(&output).contains("no operation came after the restart"), expected == 1);
+    }
+}

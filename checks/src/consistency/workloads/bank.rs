@@ -45,7 +45,9 @@ impl Bank {
         let accounts: Vec<Key> = accounts.into_iter().collect();
         let mut bank = Bank { accounts, total: total.unwrap_or(0), negative_allowed };
         if total.is_none() {
-            let first = history.entries.iter().find_map(|entry| balances(entry, &bank, &history.into()))?;
+            let mut reads =
+                history.entries.iter().filter_map(|entry| balances(entry, &bank, &history.into()));
+            let first = reads.find(|balances| !balances.is_empty())?;
             let amount = |(_, value): &(String, &Value)| amount(value).unwrap_or(0);
             bank.total = first.iter().map(amount).try_fold(0i64, i64::checked_add)?;
         }
@@ -65,6 +67,7 @@ fn balances<'h>(entry: &'h Entry, bank: &Bank, named: &NamedHistory<'_>) -> Opti
             };
             Some(items.iter().enumerate().map(balance).collect::<Vec<_>>())
         }
+        (Call::Read, Outcome::Ok(Answer::Value(Value::Nil))) => Some(Vec::new()),
         _ => None,
     }
 }

@@ -75,7 +75,11 @@ pub fn check(history: &History, initial: i64) -> Verdict {
 
 fn outside(i: usize, entry: &Entry, min: i128, max: i128) -> Option<Witness> {
     let Outcome::Ok(_) = entry.outcome else { return None };
-    let value = entry.value()?;
+    // A counter that does not exist yet is 0.
+    let value = match entry.value()? {
+        Value::Nil => &Value::Int(0),
+        value => value,
+    };
     if let Value::Int(n) = value
         && (min..=max).contains(&i128::from(*n))
     {

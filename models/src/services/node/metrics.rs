@@ -24,12 +24,6 @@ impl ServiceNode {
             topic.inspect(|topic| topic.add_held(held.subscription, held.count));
         }
         part.topic.iter().for_each(|topic| topic.emit_lag(window, ctx));
-        if let (Role::Server(server), PartKind::Service(spec, _)) = (&mut self.role, &part.kind)
-            && let Some(known) = spec.capacity.and_then(|capacity| capacity.known_load())
-            && !server.is_off()
-        {
-            server.load_watch.add(server.red.requests + server.red.rejected, known, part.name, ctx);
-        }
         let end = Time(now.0 / window.0 * window.0);
         self.close_window(part, now, Some(end), &mut |name, value| ctx.measure(name, value));
         self.timers.at(now + window, Wake::Window);

@@ -9,7 +9,8 @@ mod settings;
 use std::cell::LazyCell;
 
 use models::interface::ignored::IgnoredSetting;
-use sim_core::Describe as _;
+use sim_core::faults::PlannedFault;
+use sim_core::{Describe as _, Target};
 
 use crate::format::presets;
 use crate::format::schema::teaching::Teaching;
@@ -51,6 +52,13 @@ pub(super) fn drop_all(scenario: &mut Scenario) -> Vec<Dropped> {
 pub(super) fn tidy(scenario: &mut Scenario) {
     let found = settings::of(scenario);
     drop_found(scenario, found);
+}
+
+/// Removes a target without effect from a generated fault. That may change the run, so it must come before it.
+pub fn tidy_target(line: &mut PlannedFault) {
+    if settings::ignores_target(line) {
+        line.target = Target::All;
+    }
 }
 
 /// Lets an override of the topology replace the default link, which nobody has chosen.

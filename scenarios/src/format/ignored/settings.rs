@@ -3,7 +3,7 @@
 use models::interface::ignored::{IgnoredSetting, Ignores};
 use sim_core::env::cpu::Overflow;
 use sim_core::faults::{Fault, PlannedFault, Trigger};
-use sim_core::{Distribution, Load, SimDuration};
+use sim_core::{Distribution, Load, PartitionShape, SimDuration, Target};
 
 use crate::format::presets;
 use crate::format::schema::{ClusterSpec, Scenario, plain_link};
@@ -110,6 +110,11 @@ fn of_fault(scenario: &Scenario, line: &PlannedFault, path: &str) -> Vec<Ignored
         let problem = format!("this {name} is over at once, so `until` has no effect");
         found.push(IgnoredSetting::new("until", problem, "remove it"));
     }
+    if ignores_target(line) {
+        let problem = "this shape chooses the sides of the partition, so `target` has no effect";
+        let step = "remove it, or use `Minority` or `Isolate` to cut the targets off";
+        found.push(IgnoredSetting::new("target", problem, step).kept());
+    }
     let nodes = scenario.cluster.nodes;
     let spares_nodes =
         matches!(line.fault, Fault::Crash(_) | Fault::Restart | Fault::Pause) || line.fault.destroys_data();
@@ -128,6 +133,20 @@ fn of_fault(scenario: &Scenario, line: &PlannedFault, path: &str) -> Vec<Ignored
         found.push(IgnoredSetting::new("min_running", problem, step).kept());
     }
     found.into_iter().map(|setting| setting.within(path)).collect()
+}
+
+/// Returns whether a fault selects nodes for a partition whose shape does not ask for any.
+pub(super) fn ignores_target(line: &PlannedFault) -> bool {
+    let has_own_sides = match &line.fault {
+        Fault::Partition { shape: PartitionShape::Halves, .. } => true,
+        // To name nodes of the groups again changes nothing, and is true.
+        Fault::Partition { shape: PartitionShape::Groups(groups), .. } => {
+            !matches!(&line.target, Target::Nodes(nodes) if nodes.iter().all(|node| groups.concat().contains(node)))
+        }
+        Fault::Partition { shape: PartitionShape::MajoritiesRing, clients, .. } => !clients,
+        _ => false,
+    };
+    has_own_sides && !matches!(line.target, Target::One | Target::All)
 }
 
 fn is_instant_damage(fault: &Fault) -> bool {

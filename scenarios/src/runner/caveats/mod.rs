@@ -126,6 +126,10 @@ pub enum Caveat {
     EqualValues {
         checks: Vec<String>,
     },
+    /// These checks hold, but nobody competed for the lock.
+    OneContender {
+        checks: Vec<String>,
+    },
     /// A check holds for fewer operations than it needs to mean something.
     FewOperations {
         #[serde(deserialize_with = "check_name::read")]
@@ -299,6 +303,7 @@ impl Caveat {
             self,
             Caveat::NoReadAfterWrite
                 | Caveat::EqualValues { .. }
+                | Caveat::OneContender { .. }
                 | Caveat::NoReadAfterFault { .. }
                 | Caveat::FewOperations { .. }
                 | Caveat::NoSuccess { .. }
@@ -308,14 +313,20 @@ impl Caveat {
         )
     }
 
+    /// Returns whether the rule for verdicts weighs this caveat, so that a pass has already overcome it.
+    pub fn is_weighed(&self) -> bool {
+        self.is_doubt()
+            || matches!(self, Caveat::FaultNeverInjected { .. } | Caveat::FaultWithoutEffect { .. })
+    }
+
     /// Returns whether this is a doubt about the check of that name.
     pub fn concerns(&self, name: &str) -> bool {
         match self {
             Caveat::NoReadAfterWrite => name == CheckSpec::Linearizable.name(),
             Caveat::NothingToRecoverFrom => name == CheckSpec::Recovers(SimDuration::ZERO).name(),
-            Caveat::NoReadAfterFault { checks, .. } | Caveat::EqualValues { checks } => {
-                checks.iter().any(|check| check == name)
-            }
+            Caveat::NoReadAfterFault { checks, .. }
+            | Caveat::EqualValues { checks }
+            | Caveat::OneContender { checks } => checks.iter().any(|check| check == name),
             Caveat::FewOperations { check, .. } | Caveat::NoSuccess { check } => check == name,
             _ => false,
         }
@@ -343,6 +354,9 @@ impl Caveat {
     pub fn to_json(&self) -> Value {
         let mut value = json!(self);
         value["detail"] = self.to_string().into();
+        if self.is_weighed() {
+            value["weighed"] = true.into();
+        }
         value
     }
 

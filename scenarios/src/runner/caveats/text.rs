@@ -43,6 +43,7 @@ impl fmt::Display for Caveat {
             Caveat::EqualValues { .. } => f.write_str(
                 "all writes have the same value, so no read can look stale; set `values` to `Unique`",
             ),
+            Caveat::OneContender { .. } => f.write_str("nobody competed for the lock; add a second client"),
             Caveat::NothingToRecoverFrom => f.write_str(NOTHING_TO_RECOVER_FROM),
             Caveat::ClientsBlocked { longest_ns } => f.write_str(&blocked(*longest_ns)),
             Caveat::NoReadAfterWrite => f.write_str(NO_READ_AFTER_WRITE),

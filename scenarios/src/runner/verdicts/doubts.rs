@@ -5,6 +5,7 @@ use checks::metric::{self, Metrics};
 use checks::verdict::Verdict;
 use sim_core::records::Record;
 use sim_core::types::number::whole;
+use sim_core::{Entry, Outcome, Reason};
 
 use super::{CheckResult, evidence, faults};
 use crate::format::schema::{CheckClass, CheckSpec, Scenario};
@@ -43,7 +44,7 @@ pub(crate) fn weigh(
                     result.detail
                 ));
             }
-            CheckSpec::Latency { share, .. } if hides_failures(scenario, metrics, share.get()) => {
+            CheckSpec::Latency { share, .. } if hides_failures(scenario, (record, metrics), share.get()) => {
                 let advice = "but it leaves out too many operations without a result; add `Available`, or use `Objective`";
                 result.withdraw(format!("{}, {advice}", result.detail));
             }
@@ -127,13 +128,32 @@ pub(crate) fn vacuous(
     undecided.filter(|(check, _)| is_vacuous(check)).map(|(_, result)| result.name.clone()).collect()
 }
 
-/// Returns whether the latency of the successes says too little, and the scenario checks nothing else. An operation that has
+/// Returns whether the latency of the successes says too little, and no other check counts the failures. An operation that has
 /// timed out may be beyond any limit.
-fn hides_failures(scenario: &Scenario, metrics: &Metrics, share: f64) -> bool {
-    let count = |name: &str| metrics.get(name).copied().unwrap_or(0.0);
-    let (ok, timed_out) = (count("operations_ok"), count("operations_unknown"));
-    scenario.all_checks().all(|check| matches!(check, CheckSpec::Latency { .. }))
-        && (timed_out > (1.0 - share) * (ok + timed_out) || count("availability") < SUCCESSES_MIN)
+fn hides_failures(scenario: &Scenario, (record, metrics): (&Record, &Metrics), share: f64) -> bool {
+    if scenario.all_checks().any(counts_failures) {
+        return false;
+    }
+    let has_timed_out = |entry: &&Entry| {
+        matches!(entry.outcome, Outcome::Failed(Reason::Timeout) | Outcome::Unknown(Reason::Timeout))
+    };
+    let timed_out = record.history.entries.iter().filter(has_timed_out).count() as f64;
+    let value = |name: &str| metrics.get(name).copied().unwrap_or(0.0);
+    timed_out > (1.0 - share) * (value("operations_ok") + timed_out) || value("availability") < SUCCESSES_MIN
+}
+
+fn counts_failures(check: &CheckSpec) -> bool {
+    match check {
+        CheckSpec::Available(_)
+        | CheckSpec::Live(_)
+        | CheckSpec::Recovers(_)
+        | CheckSpec::Objective { .. }
+        | CheckSpec::Share { .. } => true,
+        CheckSpec::Metric(name, ..) => {
+            ["availability", "error_rate"].iter().any(|start| name.starts_with(start))
+        }
+        _ => false,
+    }
 }
 
 /// Returns whether a check takes the operations for a fair sample of the run, up to its end.

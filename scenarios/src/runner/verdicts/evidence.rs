@@ -9,6 +9,7 @@ use checks::metric::Metrics;
 use checks::metric::availability::in_flight::InFlight;
 use checks::verdict::Verdict;
 use sim_core::faults::Fault;
+use sim_core::records::terminology::RoleClass;
 use sim_core::records::{Injection, Record};
 use sim_core::{Call, Entry, Load, Time};
 
@@ -146,6 +147,16 @@ fn writes_one_value(record: &Record) -> bool {
     updates.clone().nth(OPERATIONS_MIN as usize).is_some() && updates.all(|call| call == first)
 }
 
+/// Returns whether the system has a lock, but its only client sent one operation at a time.
+fn has_one_contender(scenario: &Scenario, record: &Record) -> bool {
+    let has_lock = || {
+        let terms = scenario.model.get().terminology();
+        terms.role_names().any(|role| terms.class_of(role) == RoleClass::LockHolder)
+    };
+    let is_in_turn = |[one, next]: &[Entry; 2]| one.completed_index < next.invoked_index;
+    record.clients.len() == 1 && record.history.entries.array_windows().all(is_in_turn) && has_lock()
+}
+
 fn has_only_failures(record: &Record) -> bool {
     let entries = &record.history.entries;
     !entries.is_empty() && !entries.iter().any(Entry::is_ok)
@@ -176,6 +187,9 @@ fn of_observers(scenario: &Scenario, record: &Record, checks: Vec<String>, is_sa
     }
     if is_sampled && writes_one_value(record) {
         return vec![Caveat::EqualValues { checks }];
+    }
+    if is_sampled && has_one_contender(scenario, record) {
+        return vec![Caveat::OneContender { checks }];
     }
     let last = LazyCell::new(|| observations.last().map(|entry| entry.invoked));
     let is_tested = |fault: &Injection| {

@@ -4,15 +4,15 @@ use std::cell::LazyCell;
 
 use sim_core::faults::{Fault, PlannedFault, Trigger};
 use sim_core::records::{Injection, Record};
-use sim_core::{Distribution, Load, Ratio, SimDuration};
+use sim_core::{Distribution, Entry, Load, Ratio, SimDuration, Time};
 
 use crate::format::schema::{CheckClass, CheckSpec, Scenario};
 use crate::runner::caveats::Caveat;
 
 /// Number of runs of which one must inject even a fault that is left to chance.
 const RUNS_FOR_CHANCE: u64 = 20;
-/// The mean number of injections in a run below which a random trigger is not left to chance.
-const INJECTIONS_MIN: f64 = 0.02;
+/// The mean number of injections in a run below which a fault is not left to chance.
+pub const INJECTIONS_MIN: f64 = 0.02;
 
 /// The runs in which a fault has tested nothing.
 #[derive(Clone, Default)]
@@ -68,11 +68,16 @@ pub(crate) fn lack_of_effect<'r>(
     scenario: &'r Scenario,
     record: &'r Record,
 ) -> impl Fn(&Injection) -> Option<String> + 'r {
-    let last_operation = LazyCell::new(|| record.history.entries.iter().map(|entry| entry.completed).max());
+    let last_operation = LazyCell::new(|| {
+        let end =
+            |entry: &Entry| if entry.completed == Time::NEVER { entry.invoked } else { entry.completed };
+        record.history.entries.iter().map(end).max()
+    });
+    let is_sampled = scenario.clients.iter().all(|group| !matches!(group.load, Load::Script(_)));
     let judges_only_operations = scenario.all_checks().next().is_some()
         && scenario.all_checks().all(|check| check.class() == CheckClass::Objective);
     // An early fault may set the stage for a later one, or for a script.
-    let are_all_early = LazyCell::new(|| {
+    let are_all_early = LazyCell::new(move || {
         let first = record.history.entries.first().map(|entry| entry.invoked);
         let is_early = |fault: &Injection| {
             fault.until.is_some_and(|until| Some(until) < first)
@@ -81,7 +86,7 @@ pub(crate) fn lack_of_effect<'r>(
         record.faults.iter().all(is_early)
             && scenario.all_checks().next().is_some()
             && scenario.all_checks().all(CheckSpec::requires_clients)
-            && scenario.clients.iter().all(|group| !matches!(group.load, Load::Script(_)))
+            && is_sampled
     });
     // Real code that serves its clients without a message to a peer has passed the test of its network.
     let is_real_cluster = scenario.model.external().is_some() && scenario.cluster.nodes > 1;
@@ -92,31 +97,44 @@ pub(crate) fn lack_of_effect<'r>(
             && match &scenario.faults[injection.line].fault {
                 Fault::ClockForward(step) | Fault::ClockBack(step) => *step != SimDuration::ZERO,
                 Fault::ClockDrift { ppm } => *ppm != 0.0,
-
                 Fault::Delay(delay) => *delay != Distribution::ZERO && serves_alone(),
                 Fault::Partition { share, .. } | Fault::Duplicate(share) | Fault::Loss(share) => {
                     *share != Ratio::ZERO && serves_alone()
                 }
                 _ => false,
             };
+        // Only a request shows what a process has forgotten.
+        let returns_late = || {
+            let line = &scenario.faults[injection.line];
+            let is_restart = matches!(line.fault, Fault::Crash(_)) && line.duration.is_some();
+            let is_late = |last: &Entry| injection.until.is_some_and(|until| until > last.invoked);
+            is_restart
+                && is_sampled
+                && scenario.model.external().is_some()
+                && record.history.entries.last().is_some_and(is_late)
+        };
         match &injection.no_effect {
             Some(_) if is_immune => None,
             None if judges_only_operations && is_late() => Some("no operation came after it".into()),
+            None if returns_late() => Some("no operation came after the restart".into()),
             None if *are_all_early => Some("it ended before the first operation".into()),
             reason => reason.clone(),
         }
     }
 }
 
-/// Returns whether the seed decides if a run has the fault at all. A trigger that is far too rare for the run is a mistake.
+/// Returns whether the seed decides if a run has the fault at all. One that is far too rare for the run is a mistake, unless
+/// its probability switches it off.
 pub(crate) fn is_left_to_chance(scenario: &Scenario, fault: &PlannedFault) -> bool {
-    let per_second = match &fault.when {
-        Trigger::Randomly { rate, .. } => rate.get(),
-        Trigger::Chance { probability, step, .. } => probability.get() / step.as_secs_f64(),
+    let seconds = scenario.run.duration.as_secs_f64();
+    let injections = match &fault.when {
+        Trigger::Randomly { rate, .. } => rate.get() * seconds,
+        Trigger::Chance { probability, step, .. } => probability.get() * seconds / step.as_secs_f64(),
         Trigger::Every { gap, .. } if !matches!(gap, Distribution::Fixed(_)) => {
-            gap.mean().map_or(f64::INFINITY, |mean| 1.0 / mean.as_secs_f64())
+            gap.mean().map_or(1.0, |mean| seconds / mean.as_secs_f64())
         }
-        _ => return fault.probability != Ratio::ONE,
+        _ if fault.probability == Ratio::ONE => return false,
+        _ => 1.0,
     };
-    per_second * scenario.run.duration.as_secs_f64() >= INJECTIONS_MIN
+    fault.probability == Ratio::ZERO || injections.min(1.0) * fault.probability.get() >= INJECTIONS_MIN
 }

@@ -4,7 +4,7 @@ pub mod deadlock;
 pub mod doubts;
 mod evidence;
 pub(crate) mod expectation;
-pub(crate) mod faults;
+pub mod faults;
 mod initial;
 mod order;
 pub mod program;

@@ -6,7 +6,7 @@ use models::interface::planning::Unknown;
 use crate::format::validated::ValidScenario;
 use crate::runner::caveats::Caveat;
 use crate::runner::interrupt::SHARED_PULSE;
-use crate::runner::{Outcome, RunRequest};
+use crate::runner::{CheckResult, Outcome, RunRequest};
 
 /// Tries the passes again at the tight end of every range, and the failures of aggregates at the loose end. Returns
 /// whether it has withdrawn a verdict.
@@ -47,7 +47,12 @@ fn try_end(
     let values: Vec<String> = moved.iter().map(|number| format!("{}={}", number.name, end(number))).collect();
     let values = values.join(" and ");
     let mut has_withdrawn = false;
-    for (check, there) in outcome.checks.iter_mut().zip(&there) {
+    // A failure such as a deadlock needs no listed check.
+    let listed = loaded.scenario.all_checks().count();
+    let is_new = |other: &&CheckResult| outcome.checks.iter().all(|check| check.name != other.name);
+    let unlisted = there.iter().skip(listed).filter(is_new).find(|other| other.verdict.is_fail());
+    for (check, there) in outcome.checks.iter_mut().zip(&there).take(listed) {
+        let there = unlisted.filter(|_| check.verdict == Verdict::Pass).unwrap_or(there);
         if is_open(&check.name, &check.verdict) && check.verdict.word() != there.verdict.word() {
             let (here, there) = (&check.detail, &there.detail);
             check.withdraw(format!("{here}, but with {values}: {there}; measure the real value, and set it"));
@@ -63,8 +68,9 @@ fn past_recorded_load(
     outcome: &mut Outcome,
     is_aggregate: &dyn Fn(&str) -> bool,
 ) -> bool {
-    let has_range =
-        |service: &String| numbers.iter().any(|number| number.name.starts_with(&format!("{service}.")));
+    let has_range = |service: &String| {
+        numbers.iter().any(|number| number.name.rsplit_once('.').is_some_and(|(own, _)| own == service))
+    };
     let is_open = |caveat: &&Caveat| matches!(caveat, Caveat::PastRecordedLoad { services } if !services.iter().all(has_range));
     let Some(doubt) = outcome.caveats.iter().find(is_open) else { return false };
     let mut has_withdrawn = false;

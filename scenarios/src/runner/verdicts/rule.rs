@@ -4,6 +4,8 @@
 //! that a check could judge, or it may hide a failure, as a run at a limit does. A campaign tolerates only the first
 //! kind, and only while [`is_enough`] holds.
 
+use std::collections::BTreeSet;
+
 use checks::verdict::Verdict;
 use models::interface::external;
 
@@ -27,6 +29,13 @@ pub fn shortage(check: &str, tested: u64, runs: u64) -> Option<String> {
         .then(|| format!("{check} has a verdict in {tested} of {runs} runs; {required}"))
 }
 
+/// Returns the reason why a hunt is undecided, if most of its `runs` have stopped at a limit. Each may hide a failure.
+#[must_use]
+pub fn too_many_cut_short(cut_short: u64, runs: u64) -> Option<String> {
+    (2 * cut_short > runs)
+        .then(|| format!("a limit cut {cut_short} of {runs} runs short; raise `run.limits`"))
+}
+
 /// Returns whether a run may leave a check undecided, provided that another check decides. One run of a campaign
 /// suffices for `Sometimes`, and a model may have no invariants.
 #[must_use]
@@ -43,6 +52,9 @@ pub(crate) fn judge(
     checks: &[CheckResult],
     mut lacking: Vec<String>,
 ) -> (bool, Vec<String>) {
+    // Two checks may have one name, and a campaign counts runs.
+    let mut seen = BTreeSet::new();
+    lacking.retain(|name| seen.insert(name.clone()));
     if checks.iter().any(|check| !check.verdict.is_unknown()) {
         lacking.retain(|name| !is_optional(scenario, name));
     }

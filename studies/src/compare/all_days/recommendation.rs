@@ -3,6 +3,7 @@
 use super::balance::{Balance, Verdict};
 use crate::bad_days::{Duty, Severity};
 use crate::compare::analyze::prefers_smallest;
+use crate::compare::comparison::Bound;
 use crate::compare::judged::Judged;
 use crate::harm::Harm;
 use crate::looks::Decision;
@@ -85,6 +86,17 @@ fn has_grave_loss(balance: &Balance) -> bool {
         .any(|item| matches!(item.loss.harm, Harm::Safety | Harm::LostWork) || item.loss.is_hidden())
 }
 
+/// Returns the first bound that a candidate must meet on a day, and does not certainly meet.
+pub(crate) fn open_bound(day: &Judged, candidate: usize) -> Option<&Bound> {
+    day.found.bounds.iter().find(|bound| match &day.day {
+        None => bound.kept[candidate] != Some(true),
+        Some(own) => {
+            (own.duty == Duty::Always || own.severity < Severity::Extreme && bound.kept.contains(&Some(true)))
+                && bound.by_interval[candidate] != Decision::Passes
+        }
+    })
+}
+
 fn objection(days: &[Judged], candidate: usize) -> Option<Objection> {
     if !days[0].is_sound(candidate) {
         return Some(Objection::Unsound);
@@ -93,14 +105,7 @@ fn objection(days: &[Judged], candidate: usize) -> Option<Objection> {
         let label = &day.found.labels[candidate];
         let open = day.found.passages.iter().filter(|gate| gate.candidate == *label && !gate.passes());
         let gate = open.min_by_key(|gate| gate.decision != Decision::Fails);
-        let bound = day.found.bounds.iter().find(|bound| match &day.day {
-            None => bound.kept[candidate] != Some(true),
-            Some(own) => {
-                (own.duty == Duty::Always
-                    || own.severity < Severity::Extreme && bound.kept.contains(&Some(true)))
-                    && bound.by_interval[candidate] != Decision::Passes
-            }
-        });
+        let bound = open_bound(day, candidate);
         let gate = gate.map(|gate| match gate.decision {
             Decision::Fails => Objection::Gate(index, gate.gate.clone()),
             _ => Objection::UndecidedGate(index, gate.gate.clone()),

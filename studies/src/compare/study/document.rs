@@ -25,6 +25,8 @@ pub struct Document {
     /// The comparison as written. Its conclusions cover all days.
     #[serde(flatten)]
     pub usual: DayEntry,
+    /// `pass`, `fail` or `unknown`.
+    pub verdict: &'static str,
     /// The reason why the answer is unknown.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub doubt: Option<String>,
@@ -166,6 +168,7 @@ impl Findings {
         });
         Document {
             usual: DayEntry { conclusions: review.conclusions(), ..day(review.usual()) },
+            verdict: self.verdict().name(),
             doubt: review.doubt.as_ref().map(ToString::to_string),
             curves: self.curves.all.iter().map(CurveEntry::of).collect(),
             failed_checks: self.checks.entries(),

@@ -5,7 +5,7 @@ use reports::data::curve::{Curves, Spacing};
 use scenarios::campaigns::RunTable;
 
 use super::{doubts, importance};
-use crate::compare::all_days::recommendation::Objection;
+use crate::compare::all_days::recommendation::open_bound;
 use crate::compare::all_days::review::Review;
 use crate::compare::gate_result::GateResult;
 use crate::compare::judged::Judged;
@@ -13,6 +13,7 @@ use crate::findings::curves::Layout;
 use crate::findings::failed_checks::FailedChecks;
 use crate::findings::has_error;
 use crate::findings::saved_run::{AFTER, SavedRun, Settle};
+use crate::looks::Decision;
 
 /// Most metrics that get a curve without `--metric`.
 const CURVES_MAX: usize = 3;
@@ -74,9 +75,7 @@ impl Findings {
     /// Judges each cure of a saved failure again, by the runs near it.
     pub fn settle(&mut self, settle: Settle<'_>) {
         let candidates = &self.review.usual().plan.candidates;
-        if self.saved_run.is_some() && candidates.iter().any(|own| own.loaded.saved_failure.is_some()) {
-            self.saved_run = SavedRun::settled(candidates, settle);
-        }
+        self.saved_run = self.saved_run.take().map(|run| run.settle(candidates, settle));
     }
 
     /// Returns the sentences on a saved run, if the scenario is one.
@@ -106,8 +105,7 @@ impl Findings {
         let Judged { found, runs, .. } = review.usual();
         let judged = || self.judged.iter().copied();
         let meets_bounds = |own: usize| {
-            found.meets_bounds(own)
-                && !matches!(review.recommendation().objections[own], Some(Objection::Bound(..)))
+            found.meets_bounds(own) && review.days.iter().all(|day| open_bound(day, own).is_none())
         };
         let is_cured = |own| self.saved_run.as_ref().is_none_or(|run| run.is_cured(0, own, runs));
         let is_sound = |own: usize| match self.is_of_change {
@@ -129,6 +127,29 @@ impl Findings {
             && !review.days.iter().any(|day| has_error(&day.runs))
             && (found.bounds.is_empty() || judged().any(meets_bounds))
             && (!self.is_of_change || judged().all(is_cured))
+            && !self.saved_run.as_ref().is_some_and(|run| judged().all(|own| run.is_unfixed(own)))
+    }
+
+    pub(super) fn verdict(&self) -> Decision {
+        let review = &self.review;
+        let has_gate = |decision| {
+            review.days.iter().flat_map(|day| &day.found.passages).any(|gate| gate.decision == decision)
+        };
+        let is_open = |own: &usize| {
+            let open = Vec::from_iter(review.days.iter().filter_map(|day| open_bound(day, *own)));
+            !open.is_empty() && open.iter().all(|bound| bound.by_interval[*own] != Decision::Fails)
+        };
+        let is_undecided = has_gate(Decision::Undecided)
+            || review.doubt.is_some()
+            || !review.skipped().is_empty()
+            || self.judged.iter().any(is_open);
+        if self.is_as_expected() {
+            Decision::Passes
+        } else if review.is_stopped() || is_undecided && !has_gate(Decision::Fails) {
+            Decision::Undecided
+        } else {
+            Decision::Fails
+        }
     }
 }
 

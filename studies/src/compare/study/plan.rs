@@ -55,7 +55,6 @@ pub(super) fn plan(request: &Request, on_completion: &dyn Fn(Completion<'_>)) ->
         reject_duplicates(&candidates)?;
     } else {
         check_sources(&sources, &request.overrides)?;
-        check_pair(&candidates, !request.change.is_empty())?;
     }
     // `--gate` needs an explicit candidate, not the variants that the scenario's header comment suggests.
     let is_alone = sources.len() == 1 && request.vary.is_empty() && sources[0].vary.is_empty();
@@ -99,6 +98,9 @@ pub(super) fn plan(request: &Request, on_completion: &dyn Fn(Completion<'_>)) ->
         part: request.shard.unwrap_or(SeedShard::WHOLE),
         margin: request.margin.or(settings.margin).unwrap_or(MARGIN),
     };
+    if !request.gates.is_empty() {
+        check_pairs(&plan, !request.change.is_empty())?;
+    }
     // The values to try in a range depend on the results, which no shard has.
     if request.shard.is_some() && has_unknowns(&plan) {
         return refuse(
@@ -109,12 +111,13 @@ pub(super) fn plan(request: &Request, on_completion: &dyn Fn(Completion<'_>)) ->
 }
 
 /// Rejects a change that would pass a gate without a test.
-fn check_pair(candidates: &[Candidate], is_change: bool) -> Result<(), ScenarioError> {
-    let [before, after] = candidates else { return Ok(()) };
-    if is_change && before.loaded.hash == after.loaded.hash {
+fn check_pairs(plan: &Plan, is_change: bool) -> Result<(), ScenarioError> {
+    let (candidates, before) = (&plan.candidates, &plan.candidates[plan.baseline]);
+    if is_change && candidates.iter().all(|own| own.loaded.hash == before.loaded.hash) {
         return refuse("--change changes nothing, so no gate can fail; give the setting another value");
     }
-    if after.loaded.scenario.faults.len() < before.loaded.scenario.faults.len() {
+    let faults = |own: &Candidate| own.loaded.scenario.faults.len();
+    if let Some(after) = candidates.iter().find(|own| faults(own) < faults(before)) {
         let (before, after) = (&before.label, &after.label);
         return refuse(format!(
             "{after} has fewer faults than {before}, so a gate would favour it; give both the same faults"

@@ -42,6 +42,11 @@ impl Server {
             }
             Stage::Starting | Stage::Up | Stage::Lingering => self.duplicate_outcome(origin, now),
         };
+        if let Some(known) = env.spec.capacity.and_then(|capacity| capacity.known_load())
+            && turned_away.is_none()
+        {
+            self.load_watch.add(known, env.name, env.ctx);
+        }
         let full = env.spec.queue_capacity.is_some_and(|capacity| self.queue.len() >= capacity)
             && self.workers.busy() >= env.spec.workers;
         let (outcome, hint) = match turned_away {

@@ -100,7 +100,7 @@ pub(in crate::services) struct Server {
     /// Tied requests that were cancelled before they arrived.
     early_cancels: VecDeque<CallKey>,
     pub(in crate::services) red: RequestMetrics,
-    pub(in crate::services) load_watch: recorded_load::LoadWatch,
+    load_watch: recorded_load::LoadWatch,
     /// Autoscaling state, if the service is autoscaled.
     scaled: Option<Box<AutoscaleAgent>>,
     /// Kubelet state, if a kubelet manages the instance.

@@ -1,6 +1,6 @@
 //! Notices an instance that gets more requests than its capacity is known for.
 
-use sim_core::Time;
+use sim_core::SimDuration;
 
 use crate::interface::PAST_RECORDED_LOAD;
 use crate::services::messages::Ctx;
@@ -13,20 +13,22 @@ const SLACK: f64 = 1.2;
 /// once in a hundred million requests.
 const EXCESS_MAX: f64 = 50.0;
 
-/// A leaky bucket of requests.
+/// A leaky bucket of requests. It leaks once a second, since a recorded rate says nothing of shorter bursts.
 #[derive(Clone, Debug, Default)]
-pub(in crate::services) struct LoadWatch {
-    excess: f64,
-    since: Time,
+pub(super) struct LoadWatch {
+    requests: f64,
+    second: u64,
+    has_marked: bool,
 }
 
 impl LoadWatch {
-    /// Adds the requests of a window. `known` is the recorded rate per second.
-    pub(in crate::services) fn add(&mut self, requests: u64, known: f64, service: &str, ctx: &mut Ctx<'_>) {
-        let seconds = ctx.now().since(std::mem::replace(&mut self.since, ctx.now())).as_secs_f64();
-        self.excess = (self.excess + requests as f64 - SLACK * known * seconds).max(0.0);
-        if self.excess > EXCESS_MAX || (known == 0.0 && requests > 0) {
-            self.excess = 0.0;
+    /// Adds a request. `known` is the recorded rate per second.
+    pub(super) fn add(&mut self, known: f64, service: &str, ctx: &mut Ctx<'_>) {
+        let (second, allowed) = (ctx.now().0 / SimDuration::secs(1).0, SLACK * known);
+        let seconds = second - std::mem::replace(&mut self.second, second);
+        self.requests = (self.requests - allowed * seconds as f64).max(0.0) + 1.0;
+        if !self.has_marked && (known == 0.0 || self.requests > allowed + EXCESS_MAX) {
+            self.has_marked = true;
             ctx.mark(intern(&format!("{PAST_RECORDED_LOAD}{service}")));
         }
     }
