@@ -67,7 +67,7 @@ class Result(ABC):
         return cast("list[dict[str, Any]]", self.json.get("caveats", []))
 
     def __bool__(self) -> bool:
-        """Returns `ok`, so that `assert squall.run(…)` can fail. The first pass issues a warning for each open caveat."""
+        """Returns `ok`, so that `assert squall.run(…)` can fail. The first pass warns of each open caveat."""
         if self.ok and not self._has_warned:
             self._has_warned = True
             for caveat in self.caveats:
