@@ -75,7 +75,7 @@ def test_a_passing_assertion_shows_each_caveat_once() -> None:
 
 def test_a_fault_that_is_left_to_chance_causes_no_warning() -> None:
     faults = ["(when:At(1s),target:All,fault:Pause,duration:50ms)", "(when:At(1s),fault:Pause,probability:2%)"]
-    result = squall.run(SMALL, set=[f"faults+={fault}" for fault in faults])
+    result = squall.run(SMALL, set={"faults": f"[{','.join(faults)}]"})
     with warnings.catch_warnings(record=True) as shown:
         warnings.simplefilter("always")
         assert result

@@ -195,6 +195,21 @@ fn a_generated_scenario_has_no_setting_without_effect() {
 }
 
 #[test]
+fn a_generated_partition_loses_its_target_and_keeps_its_run() {
+    let fingerprint =
+        |loaded: &ValidScenario, seed| run(loaded, seed, &RunOptions::default()).record.fingerprint;
+    for (seed, target) in (1..).zip([r#"Role("leader")"#, r#"Nodes(["n1"])"#, "Minority", "Majority"]) {
+        let line = format!(
+            "faults=[(when: Every(gap: 200ms), target: {target}, fault: Partition(shape: Halves), duration: 150ms)]"
+        );
+        let original = saved(RAFT, &line).1;
+        let tidy = ValidScenario::of("a", original.scenario.clone());
+        assert!(parse(&tidy.text, &[]).is_ok(), "{target}");
+        assert_eq!(fingerprint(&tidy, seed), fingerprint(&original, seed), "{target}");
+    }
+}
+
+#[test]
 fn a_handout_is_stored_data() {
     let text = scenarios::format::library::text("puzzle/cap-old-value").expect("a puzzle");
     let text = text.replacen("checks: [", "checks: [Objective(share: 0%, within: 1s), ", 1);

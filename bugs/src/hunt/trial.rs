@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use scenarios::campaigns::coverage::Feature;
 use scenarios::explore::hidden::ignoring;
 use scenarios::format::capsule::Capsule;
-use scenarios::format::ignored::tidy_target;
 use scenarios::format::schema::Scenario;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::deadlines::count_from_last_fault;
@@ -52,8 +51,7 @@ impl Trial {
     }
 
     /// Appends a fault. It gets an id if one of the scenario's own faults has taken its index.
-    pub(super) fn add_fault(&mut self, mut fault: PlannedFault) {
-        tidy_target(&mut fault);
+    pub(super) fn add_fault(&mut self, fault: PlannedFault) {
         let ids = self.scenario.fault_ids();
         let index = ids.len() as u32;
         let id = (index..).find(|id| !ids.contains(id)).filter(|id| *id != index);

@@ -3,7 +3,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use scenarios::format::ignored::tidy_target;
 use scenarios::format::schema::Scenario;
 use scenarios::runner::links::with_links;
 use sim_core::clients::ClientConfig;
@@ -131,8 +130,7 @@ pub(crate) fn injected_fault(scenario: &Scenario, record: &Record, index: usize)
         _ => Target::Nodes(names),
     };
     let is_momentary = fault.is_momentary() && injection.until == Some(injection.at);
-    let mut line = PlannedFault::new(Trigger::At(SimDuration(injection.at.0)), target, fault);
-    tidy_target(&mut line);
+    let line = PlannedFault::new(Trigger::At(SimDuration(injection.at.0)), target, fault);
     if line.fault == Fault::Restart && !is_momentary {
         return Some(line.lasting(downtime(record, injection)));
     }

@@ -3,7 +3,6 @@
 //! A fault that repeats gives the bug a new chance each time. So most of a long run is failed attempts, and some other
 //! seed succeeds at the first. Short runs find that seed for about the cost of one more long failure.
 
-use scenarios::format::ignored::tidy_target;
 use scenarios::format::schema::Scenario;
 use sim_core::clients::ClientConfig;
 use sim_core::faults::intervention::Change;
@@ -36,7 +35,6 @@ pub(in crate::shrink) fn edit_plan(found: &Found, rng: &mut Rng) -> (Scenario, u
             }
         }
     }
-    scenario.faults.iter_mut().for_each(tidy_target);
     remove_late_faults(&mut scenario);
     (scenario, new_seed(rng))
 }

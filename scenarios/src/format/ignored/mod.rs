@@ -9,7 +9,6 @@ mod settings;
 use std::cell::LazyCell;
 
 use models::interface::ignored::IgnoredSetting;
-use sim_core::faults::PlannedFault;
 use sim_core::{Describe as _, Target};
 
 use crate::format::presets;
@@ -50,15 +49,16 @@ pub(super) fn drop_all(scenario: &mut Scenario) -> Vec<Dropped> {
 /// Drops the settings without effect that a search has left in a scenario. The checks stay, since its run has their
 /// verdicts.
 pub(super) fn tidy(scenario: &mut Scenario) {
+    for line in scenario.faults.iter_mut().filter(|line| settings::ignores_target(line)) {
+        // The sides are drawn after the targets, so the new target must take as many draws.
+        match line.target {
+            Target::NotRole(_) | Target::OneOf(_) => {}
+            Target::Some(_) | Target::Minority | Target::Majority => line.target = Target::One,
+            _ => line.target = Target::All,
+        }
+    }
     let found = settings::of(scenario);
     drop_found(scenario, found);
-}
-
-/// Removes a target without effect from a generated fault. That may change the run, so it must come before it.
-pub fn tidy_target(line: &mut PlannedFault) {
-    if settings::ignores_target(line) {
-        line.target = Target::All;
-    }
 }
 
 /// Lets an override of the topology replace the default link, which nobody has chosen.

@@ -131,7 +131,8 @@ pub(crate) fn vacuous(
 /// Returns whether the latency of the successes says too little, and no other check counts the failures. An operation that has
 /// timed out may be beyond any limit.
 fn hides_failures(scenario: &Scenario, (record, metrics): (&Record, &Metrics), share: f64) -> bool {
-    if scenario.all_checks().any(counts_failures) {
+    // The failures may be what a scenario demonstrates.
+    if !scenario.demonstrates.is_empty() || scenario.all_checks().any(counts_failures) {
         return false;
     }
     let has_timed_out = |entry: &&Entry| {
