@@ -1,5 +1,7 @@
 //! End-to-end tests of shrinking and explaining a failing seed on the command line.
 
+use std::process::Command;
+
 use crate::common::{code, err, folder, out, squall};
 
 #[test]
@@ -20,7 +22,12 @@ fn a_shrunk_run_is_a_scenario_for_every_command() {
         vec!["diagnose", &file],
         vec!["run", &file, "--set", "cluster.nodes=4"],
     ] {
-        let output = squall(&command);
+        // A nearby run that still fails is saved in the current folder.
+        let output = Command::new(env!("CARGO_BIN_EXE_squall"))
+            .args(&command)
+            .current_dir(&dir)
+            .output()
+            .expect("squall runs");
         assert!(code(&output) < 2, "{command:?}: {}", err(&output));
     }
     let replayed = squall(&["replay", &file]);

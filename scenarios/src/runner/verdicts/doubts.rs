@@ -131,16 +131,18 @@ pub(crate) fn vacuous(
 /// Returns whether the latency of the successes says too little, and no other check counts the failures. An operation that has
 /// timed out may be beyond any limit.
 fn hides_failures(scenario: &Scenario, (record, metrics): (&Record, &Metrics), share: f64) -> bool {
-    // The failures may be what a scenario demonstrates.
-    if !scenario.demonstrates.is_empty() || scenario.all_checks().any(counts_failures) {
+    if scenario.all_checks().any(counts_failures) {
         return false;
     }
     let has_timed_out = |entry: &&Entry| {
         matches!(entry.outcome, Outcome::Failed(Reason::Timeout) | Outcome::Unknown(Reason::Timeout))
     };
     let timed_out = record.history.entries.iter().filter(has_timed_out).count() as f64;
+    // A rate limiter, for example, is meant to reject requests.
+    let expects_rejections = scenario.all_checks().any(|check| matches!(check, CheckSpec::Reaches(_)));
     let value = |name: &str| metrics.get(name).copied().unwrap_or(0.0);
-    timed_out > (1.0 - share) * (value("operations_ok") + timed_out) || value("availability") < SUCCESSES_MIN
+    timed_out > (1.0 - share) * (value("operations_ok") + timed_out)
+        || value("availability") < SUCCESSES_MIN && !expects_rejections
 }
 
 fn counts_failures(check: &CheckSpec) -> bool {
