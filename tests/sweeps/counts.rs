@@ -52,7 +52,7 @@ fn failed_requests(record: &Record) -> impl Iterator<Item = u64> {
 /// Returns the laws that a service graph breaks.
 fn broken_by_graph(name: &str, graph: &Service, duration: SimDuration) -> Vec<String> {
     // The long window never ends, so all its samples come from the ends of processes and of the run.
-    let [short, long] = [duration.times(0.137).max(SimDuration::ms(1)), duration.times(1000.0)]
+    let [short, long] = [duration.times(0.137).max(SimDuration::ms(1)), duration.times(100.0)]
         .map(|window| outcome(&load(name, &[format!("model.Service.window={}ns", window.0)]).expect(name)));
     let (record, mut broken) = (&short.record, Vec::new());
     if record.history != long.record.history {

@@ -42,7 +42,7 @@ fn check(budget: u64, bounds: RangeInclusive<u64>, jobs: usize) {
         let (seeds, stop) = (Seeds::all(FIRST_SEED..FIRST_SEED + count), AtomicBool::new(false));
         let found = explore(&loaded, &seeds, &mut Campaign::new(jobs, &(), &stop));
         runs += found.runs.len();
-        let missed = found.runs.iter().filter(|run| !run.result.as_ref().is_ok_and(|run| run.as_expected));
+        let missed = found.runs.iter().filter(|run| run.is_unexpected());
         complaints.extend(missed.map(|run| format!("squall run {name} --seed {}", run.seed)));
         if count >= SEEDS_FOR_SHARES {
             complaints.extend(found.unexpected.iter().map(|reason| format!("{name}: {reason}")));
