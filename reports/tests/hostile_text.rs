@@ -73,6 +73,7 @@ fn exploration_page() {
         seeds: vec![1, 2],
         failures: vec![Failure { run: 0, check: hostile(), detail: hostile(), replay: hostile() }],
         metrics: vec![MetricOverSeeds { name: hostile(), values: vec![1.0, 2.0] }],
+        undecided: vec![1],
         replay: hostile(),
         curves: Vec::new(),
     };

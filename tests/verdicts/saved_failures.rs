@@ -112,6 +112,8 @@ fn a_failing_exploration_fails_its_replay() {
         "never injected",
     );
     home.says("replay none", 1, "never injected");
+    let page = fs::read_to_string(home.0.join("none/report.html")).expect("a report");
+    assert!(page.contains("2 runs without a verdict") && !page.contains("every run passed"));
 }
 
 /// The power fails in half of the runs.

@@ -113,6 +113,8 @@ pub struct Distributions {
     pub seeds: Vec<u64>,
     /// The runs that failed.
     pub failures: Vec<Failure>,
+    /// The indexes of the runs without a verdict.
+    pub undecided: Vec<usize>,
     pub metrics: Vec<MetricOverSeeds>,
     /// Command that repeats the exploration; may be empty.
     pub replay: String,

@@ -212,6 +212,7 @@ pub fn explorations() -> Vec<(&'static str, Distributions)> {
         scenario: "raft/local-reads".into(),
         seeds: seeds.clone(),
         failures: failures.to_vec(),
+        undecided: Vec::new(),
         metrics,
         replay: "squall explore raft/local-reads --seeds 400".into(),
         curves: Vec::new(),

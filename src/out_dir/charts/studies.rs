@@ -58,6 +58,7 @@ pub fn write_exploration(loaded: &ValidScenario, found: &Exploration, dir: &Path
         scenario: found.scenario.clone(),
         seeds: finished.iter().map(|(run, _)| run.seed).collect(),
         failures,
+        undecided: (0..finished.len()).filter(|run| finished[*run].1.verdict == "unknown").collect(),
         metrics: names.into_iter().map(metric).collect(),
         curves: finished.iter().filter_map(|(_, summary)| summary.curve.clone()).collect(),
         replay: format!("{} explore {}{sets} --seeds {seeds}", program(), file_argument(&loaded.name)),

@@ -41,6 +41,8 @@ fn a_gate_within_the_noise_is_undecided_however_it_runs() {
     let (exit, found) = compare(&bench, &[&twin[..], &["--jobs=1", "--junit=gates.xml"]].concat());
     assert_eq!((exit, gate(&found)), (1, ("unknown", 60)));
     assert_says(&found, "is UNDECIDED");
+    let command = ask(&bench, "compare", &[&twin[..], &["--seeds=8"]].concat()).1["command"].to_string();
+    assert!(command.contains("--seeds-max 60") && command.contains("--gate"), "{command}");
     assert_heading(&bench, "Undecided: after neither passes nor fails");
     assert!(bench.read("gates.xml").contains("Use --seeds-max 600"));
     for _ in ["store", "resume"] {

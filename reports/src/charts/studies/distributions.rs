@@ -16,7 +16,7 @@ use crate::draw::heading::heading;
 use crate::draw::number::{short, unit_of, unit_suffix, whole};
 use crate::draw::sheets::{Paging, Sheets};
 use crate::draw::style::{
-    ALARM, BLUE, Color, GREEN, INK, LABEL, MARGIN, MUTED, PAPER, SMALL, VERMILLION, WIDTH,
+    ALARM, BLUE, Color, GREEN, GRID, INK, LABEL, MARGIN, MUTED, PAPER, SMALL, VERMILLION, WIDTH,
 };
 use crate::draw::text::fit;
 
@@ -92,7 +92,7 @@ fn failed(input: &Distributions) -> Vec<usize> {
     runs
 }
 
-/// Draws the bar of passed and failed runs. Returns the y coordinate below it.
+/// Draws the bar of passed, undecided and failed runs. Returns the y coordinate below it.
 fn verdicts(canvas: &mut Canvas, input: &Distributions, top: f64) -> f64 {
     let runs = input.seeds.len();
     if runs == 0 {
@@ -103,17 +103,20 @@ fn verdicts(canvas: &mut Canvas, input: &Distributions, top: f64) -> f64 {
     canvas.rect(bar, &Paint::solid(Color(0xbfe3d7)).outlined(GREEN, 1.0));
     // Draw each failure at its seed's position, so that clusters of failures are visible.
     let wide = (bar.w / runs as f64).max(2.0);
-    for run in &bad {
+    let undecided = input.undecided.iter().map(|run| (run, GRID));
+    for (run, color) in undecided.chain(bad.iter().map(|run| (run, VERMILLION))) {
         let x = bar.x + bar.w * *run as f64 / runs as f64;
-        canvas.rect(Rect::new(x.min(bar.right() - wide), bar.y, wide, bar.h), &Paint::solid(VERMILLION));
+        canvas.rect(Rect::new(x.min(bar.right() - wide), bar.y, wide, bar.h), &Paint::solid(color));
     }
     let first = input.seeds.first().copied().unwrap_or(0);
     let last = input.seeds.last().copied().unwrap_or(0);
     let y = bar.bottom() + 18.0;
     canvas.text(bar.x, y, &format!("seed {first}"), &SMALL.color(MUTED));
     canvas.text(bar.right(), y, &format!("seed {last}"), &SMALL.color(MUTED).end());
-    let text = if bad.is_empty() {
+    let text = if bad.is_empty() && input.undecided.is_empty() {
         "every run passed".to_string()
+    } else if bad.is_empty() {
+        format!("{} without a verdict (grey)", counted(input.undecided.len() as u64, "run"))
     } else {
         let first = bad.first().map_or(0, |run| input.seeds[*run]);
         format!("{} failed (stripes), the first at seed {first}", whole(bad.len() as u64))

@@ -56,16 +56,14 @@ pub(super) fn command(study: &Study) -> String {
     if plan.seeds != (1..defaults.seeds.unwrap_or(DEFAULT_SEEDS).saturating_add(1)) {
         option("--seeds", &format!("{}..{}", plan.seeds.start, plan.seeds.end));
     }
-    let is_limited = !study.gates.is_empty() && study.is_for_review || !plan.bounds.is_empty();
+    let is_limited = !study.gates.is_empty() || !plan.bounds.is_empty();
     if is_limited && plan.looks.seeds_max != SEEDS_MAX {
         option("--seeds-max", &plan.looks.seeds_max.to_string());
     }
     for line in &study.change {
         option("--change", line);
     }
-    if study.is_for_review {
-        study.gates.iter().for_each(|gate| option("--gate", &gate.text));
-    }
+    study.gates.iter().for_each(|gate| option("--gate", &gate.text));
     if study.bad_day_seeds.is_some() {
         words.push("--bad-days".into());
     }

@@ -21,7 +21,7 @@ const SERVERS: [&str; 6] = ["etcd", "redis-sentinel", "nats-jetstream", "postgre
 /// Scenarios, with their options, that no seed may fail.
 const SOUND: [&str; 7] = [
     "etcd",
-    "etcd --set cluster.nodes=1",
+    "etcd --set cluster.nodes=1 --set faults[0].fault=Pause",
     r#"redis-everysec --set 'model.Servers.groups[0].files={"redis.conf":"appendfsync always"}' --set expect=Holds"#,
     "redis-cluster --set faults=[] --set expect=Holds",
     "postgres",
