@@ -380,7 +380,8 @@ tests:
     about: >-
       Reads reach a new leader before it knows which of its entries are committed: first after a partition, and then after
       a restart. From then on, nobody writes.
-    options: -w lin-kv --node-count 3 --time-limit 26 --latency 30 --set run.recovery=0s
+    # A design that logs its reads one by one needs the long end to work off its queue.
+    options: -w lin-kv --node-count 3 --time-limit 36 --latency 30 --set run.recovery=0s
     clients:
       - {<<: *unique-writer, stop: 8s}
       - {<<: *unique-writer, load: *quickly, start: 7s, stop: 8s}
