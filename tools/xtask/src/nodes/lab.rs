@@ -7,7 +7,7 @@ use crate::testbed::Testbed;
 const SUITE: &str = "test --suite raft-lab --bin nodes/python/raft.py";
 
 /// The arguments of correct designs.
-const DESIGNS: [&str; 4] = ["", "no-no-op quick", "one-by-one reads-in-log", "slow silent"];
+const DESIGNS: [&str; 4] = ["", "no-no-op quick", "one-by-one reads-in-log", "slow"];
 
 /// The arguments of each mistake, a test that must catch it, and the rule that it must name. Some mistakes have no
 /// effect if each term begins with a no-op, or if a message can have all entries.
@@ -68,7 +68,8 @@ pub fn run(testbed: &Testbed, is_quick: bool) -> Result<()> {
         let grades = testbed.json(&format!("{SUITE} --seeds {seeds} {design}"))?;
         ensure!(grades["score"] == grades["max_score"], "the design \"{design}\" loses points: {grades:#}");
     }
-    let alone = testbed.json(&format!("{SUITE} alone silent reads-in-log"))?;
+    let alone = testbed
+        .json(&format!("{SUITE} --set model.Program.expects_rules=false alone silent reads-in-log"))?;
     ensure!(alone["score"] == 0.0, "a single server earns points: {alone:#}");
     let mut mistakes = Vec::from(MISTAKES);
     if is_quick {
