@@ -379,9 +379,8 @@ tests:
     points: 4
     about: >-
       Reads reach a new leader before it knows which of its entries are committed: first after a partition, and then after
-      a restart. From then on, nobody writes.
-    # A design that logs its reads one by one needs the long end to work off its queue.
-    options: -w lin-kv --node-count 3 --time-limit 36 --latency 30 --set run.recovery=0s
+      a restart. Nobody writes during these reads.
+    options: -w lin-kv --node-count 3 --time-limit 30 --latency 30 --set run.recovery=0s
     clients:
       - {<<: *unique-writer, stop: 8s}
       - {<<: *unique-writer, load: *quickly, start: 7s, stop: 8s}
@@ -389,6 +388,8 @@ tests:
       - {<<: *unique-writer, start: 11s, stop: 15s}
       - {<<: *eager-reader, start: 15s, stop: 17s}
       - {<<: *reader, start: 17s}
+      # A design that logs its reads one by one answers only these late ones, which need a write of their key.
+      - {<<: *unique-writer, start: 24s}
     faults:
       - *n2-misses-writes
       - *n1-misses-writes
