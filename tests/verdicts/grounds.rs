@@ -166,7 +166,7 @@ fn a_hunt_needs_half_of_its_runs_to_end() {
 
 #[test]
 fn a_deadlock_at_the_tight_end_of_a_range_withdraws_a_pass() {
-    assert_says("run unknown-deadlock.yaml", 1, "but with web.workers=1:");
+    assert_says("run unknown-deadlock.yaml", 1, "but with web.workers=1: requests wait in a cycle");
 }
 
 #[test]
