@@ -132,6 +132,15 @@ fn the_latency_of_a_few_successes_is_no_pass() {
     check(&format!("{} --set checks+=Available(50%)", failing("30%")), ("pass", 0));
 }
 
+#[test]
+fn a_mark_excuses_only_rejections() {
+    let run = "run service/rate-limit-leaky-bucket --set run.duration=20s \
+               --set checks=[Latency(share:50%,below:3s),Reaches(\"limited\")]";
+    check(run, ("pass", 0));
+    let crash = r#"faults=[(when:At(12s),target:Group("front"),fault:Crash(KeepAll))]"#;
+    assert_says(&format!("{run} --set {crash}"), 1, "too many operations without a result");
+}
+
 /// A read that times out has failed for certain, and a write has an unknown outcome.
 #[test]
 fn a_timeout_may_be_beyond_any_latency() {

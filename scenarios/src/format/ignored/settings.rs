@@ -141,7 +141,7 @@ pub(super) fn ignores_target(line: &PlannedFault) -> bool {
         Fault::Partition { shape: PartitionShape::Halves, .. } => true,
         // To name nodes of the groups again changes nothing, and is true.
         Fault::Partition { shape: PartitionShape::Groups(groups), .. } => {
-            !matches!(&line.target, Target::Nodes(nodes) if nodes.iter().all(|node| groups.concat().contains(node)))
+            !matches!(&line.target, Target::Nodes(nodes) if nodes.iter().all(|node| groups.iter().any(|group| group.contains(node))))
         }
         Fault::Partition { shape: PartitionShape::MajoritiesRing, clients, .. } => !clients,
         _ => false,

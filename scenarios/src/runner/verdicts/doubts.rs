@@ -134,15 +134,17 @@ fn hides_failures(scenario: &Scenario, (record, metrics): (&Record, &Metrics), s
     if scenario.all_checks().any(counts_failures) {
         return false;
     }
-    let has_timed_out = |entry: &&Entry| {
-        matches!(entry.outcome, Outcome::Failed(Reason::Timeout) | Outcome::Unknown(Reason::Timeout))
+    let ended_by = |reason: Reason| {
+        let has_reason = |entry: &&Entry| matches!(entry.outcome, Outcome::Failed(own) | Outcome::Unknown(own) if own == reason);
+        record.history.entries.iter().filter(has_reason).count() as f64
     };
-    let timed_out = record.history.entries.iter().filter(has_timed_out).count() as f64;
-    // A rate limiter, for example, is meant to reject requests.
-    let expects_rejections = scenario.all_checks().any(|check| matches!(check, CheckSpec::Reaches(_)));
     let value = |name: &str| metrics.get(name).copied().unwrap_or(0.0);
-    timed_out > (1.0 - share) * (value("operations_ok") + timed_out)
-        || value("availability") < SUCCESSES_MIN && !expects_rejections
+    let (ok, timed_out) = (value("operations_ok"), ended_by(Reason::Timeout));
+    // A rate limiter is meant to reject requests, and its scenario asks for that mark.
+    let expects_rejections = scenario.all_checks().any(|check| matches!(check, CheckSpec::Reaches(_)));
+    let excused = if expects_rejections { ended_by(Reason::Rejected) } else { 0.0 };
+    let answered = value("availability") * (1.0 + excused / ok.max(1.0));
+    timed_out > (1.0 - share) * (ok + timed_out) || answered < SUCCESSES_MIN
 }
 
 fn counts_failures(check: &CheckSpec) -> bool {

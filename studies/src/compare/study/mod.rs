@@ -49,8 +49,7 @@ pub struct Request {
     /// The most seeds for the precision, the gates and the bounds.
     pub seeds_max: Option<u64>,
     pub bad_days: bool,
-    /// Whether the findings must stand alone, as in a pull request. They then have the causes of regressions, and their
-    /// command has the gates.
+    /// Whether the findings must stand alone, as in a pull request. They then have the causes of regressions.
     pub is_for_review: bool,
     pub shard: Option<SeedShard>,
 }
