@@ -44,6 +44,15 @@ pub enum ScenarioError {
     /// closest name.
     #[error("{0}")]
     Invalid(Box<crate::syntax::Diagnostic>),
+    /// A word of a command means nothing here, or several things.
+    #[error("{message}")]
+    Word {
+        message: String,
+        /// The word as the user typed it.
+        typed: String,
+        /// The word that can take its place, if there is one of the same kind.
+        meant: Option<String>,
+    },
     /// The candidates cannot be compared.
     #[error("{0}")]
     Comparison(String),
