@@ -1,6 +1,6 @@
 //! A scenario that a test builds from text.
 
-use scenarios::catalog::short_names::expand;
+use scenarios::catalog::typed_overrides::expand;
 use scenarios::format::validated::ValidScenario;
 
 use crate::sim::Error;

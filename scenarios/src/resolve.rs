@@ -5,14 +5,15 @@ use std::path::Path;
 use sim_core::types::describe::Shape;
 
 use crate::campaigns::manifest::RUN_MANIFEST;
-use crate::catalog::short_names;
+use crate::catalog::{short_names, typed_overrides};
 use crate::format::build_id::program;
 use crate::format::capsule::{CAPSULE, Capsule};
 use crate::format::error::ScenarioError;
 use crate::format::escape::file_argument;
+use crate::format::schema::registry;
 use crate::format::validated::ValidScenario;
 use crate::format::{input, library};
-use crate::syntax::{Document, Kind, Node};
+use crate::syntax::{Document, Kind, Node, letters};
 use crate::teaching::Link;
 
 /// Returns the scenario names in a comparison file, or `None` if `text` is not a comparison. Unparsable text also gives
@@ -87,27 +88,50 @@ fn nth_capsule(name: &str) -> Option<Result<Capsule, ScenarioError>> {
     Some(Capsule::nth(&text, path, number))
 }
 
-/// Loads and validates a scenario, given its library name, the path of a scenario or capsule file, or a link from the
+/// Returns the name and the text of a model's healthy scenario: the library's, or else one with default settings and clients.
+fn of_model(name: &str) -> Option<(&'static str, String)> {
+    let name =
+        letters(name.strip_suffix(library::HEALTHY).and_then(|name| name.strip_suffix('/')).unwrap_or(name));
+    let model = registry::models()
+        .entries
+        .iter()
+        .find(|model| letters(model.name) == name && !model.is_of_programs)?;
+    let rest = r#"nodes: 3, load: "100/s", duration: "10s", drain: "2s", checks: [Invariants]"#;
+    let own = library::healthy(model.name).and_then(|name| Some((name, library::text(name)?.into())));
+    Some(own.unwrap_or_else(|| (model.name, format!("(model: {}(), {rest})", model.name))))
+}
+
+/// Loads and validates a scenario, given its library name, a model's name, the path of a scenario or capsule file, or a link from the
 /// player. A file is RON, YAML or JSON, and `-` is standard input. Applies `path=value` overrides, whose
 /// paths may be short names.
 ///
 /// # Errors
 /// The scenario is missing, unreadable or invalid.
 pub fn load(name_or_path: &str, overrides: &[String]) -> Result<ValidScenario, ScenarioError> {
-    let error = match load_with_paths(name_or_path, overrides) {
+    with_typed(overrides, &|overrides| load_with_paths(name_or_path, overrides))
+}
+
+/// Loads a scenario with overrides as a user types them. `load` takes only full paths.
+///
+/// # Errors
+/// Those of `load`, and an unknown or ambiguous name.
+pub fn with_typed(
+    overrides: &[String],
+    load: &dyn Fn(&[String]) -> Result<ValidScenario, ScenarioError>,
+) -> Result<ValidScenario, ScenarioError> {
+    let error = match load(overrides) {
         Err(error) if !overrides.is_empty() => error,
         result => return result,
     };
-    let is_repaired =
-        || (1..overrides.len()).any(|count| load_with_paths(name_or_path, &overrides[..count]).is_ok());
-    let written = match load_with_paths(name_or_path, &[]) {
+    let is_repaired = || (1..overrides.len()).any(|count| load(&overrides[..count]).is_ok());
+    let written = match load(&[]) {
         Ok(written) => written,
         // Only a valid scenario gives a short name its meaning.
         Err(own) if short_names::may_cause(&error, overrides) && !is_repaired() => return Err(own),
         Err(_) => return Err(error),
     };
-    let expanded = short_names::expand(written, overrides)?;
-    Ok(ValidScenario { short_names: expanded.names, ..load_with_paths(name_or_path, &expanded.overrides)? })
+    let expanded = typed_overrides::expand(written, overrides)?;
+    Ok(ValidScenario { readings: expanded.readings, ..load(&expanded.overrides)? })
 }
 
 fn load_with_paths(name_or_path: &str, overrides: &[String]) -> Result<ValidScenario, ScenarioError> {
@@ -119,6 +143,11 @@ fn load_with_paths(name_or_path: &str, overrides: &[String]) -> Result<ValidScen
             name_or_path,
             &compared_scenarios(text, name_or_path).unwrap_or_default(),
         ));
+    }
+    if !Path::new(name_or_path).is_file()
+        && let Some((name, text)) = of_model(name_or_path)
+    {
+        return ValidScenario::parse(name, &text, overrides);
     }
     if let Some(link) = Link::of_argument(name_or_path) {
         let mut loaded = link.load(None, overrides)?;

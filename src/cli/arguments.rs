@@ -5,38 +5,56 @@ use std::ops::Range;
 #[cfg(feature = "programs")]
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueHint};
+use scenarios::catalog::typed_overrides::FAULT;
 use sim_core::Bytes;
+
+use crate::input::file_error::FileError;
+use crate::input::override_files;
 
 /// The scenario to run, with overrides and limits.
 #[derive(Debug, Args)]
 pub struct ScenarioArgs {
-    /// Library scenario, such as raft/healthy, scenario file, capsule, or link from the player
+    /// A model such as raft, a library scenario such as raft/leader-crash, a file, a capsule or a link
     #[arg(value_name = "SCENARIO", value_hint = ValueHint::FilePath, add = crate::cli::complete::scenarios())]
     pub scenario: String,
-    /// Override a field by its path or an unambiguous name, as in run.duration=5s or nodes=7, or those in @FILE; repeatable
-    #[arg(long = "set", value_name = "PATH=VALUE", add = crate::cli::complete::fields())]
-    pub set: Vec<String>,
-    /// Resource limits for each run.
+    /// The changes.
     #[command(flatten)]
-    pub limits: LimitArgs,
+    pub overrides: OverrideArgs,
 }
 
-/// Resource limits for each run.
-#[derive(Debug, Args)]
-pub struct LimitArgs {
+/// The options that change a scenario.
+#[derive(Clone, Debug, Default, Args)]
+pub struct OverrideArgs {
+    /// Change a setting: nodes, replicas, clients, load, latency, loss, clock_skew, duration, timeout, retries, or any of
+    /// the scenario's own, as in nodes=7 or cart.retries=2; or those in @FILE; repeatable
+    #[arg(long = "set", value_name = "NAME=VALUE", display_order = 1, add = crate::cli::complete::fields())]
+    pub set: Vec<String>,
+    /// Add a fault, as in "crash leader at 5s for 2s", "partition n0 n1 | n2" or "slow stock 3x"; repeatable.
+    /// `squall list faults` has all verbs
+    #[arg(long, value_name = "LINE", display_order = 1)]
+    fault: Vec<String>,
     /// Stop a run after N events [default: no limit]
-    #[arg(long, value_name = "N")]
-    pub max_events: Option<u64>,
+    #[arg(long, value_name = "N", display_order = 900)]
+    max_events: Option<u64>,
     /// Stop a run when its record, pending events and disks take SIZE of memory [default: 2GB]
-    #[arg(long, value_name = "SIZE")]
-    pub max_memory: Option<Bytes>,
+    #[arg(long, value_name = "SIZE", display_order = 900)]
+    max_memory: Option<Bytes>,
 }
 
-impl LimitArgs {
-    /// Appends the limits to `overrides`, so that printed replay commands include them.
-    pub fn set(&self, overrides: &mut Vec<String>) {
-        overrides.extend(self.max_events.map(|events| format!("run.limits.events={events}")));
-        overrides.extend(self.max_memory.map(|size| format!("run.limits.memory={size}")));
+impl OverrideArgs {
+    /// Returns all options as overrides, so that printed commands include them.
+    pub fn lines(&self) -> Vec<String> {
+        let faults = self.fault.iter().map(|line| format!("{FAULT}={line}"));
+        let events = self.max_events.map(|events| format!("run.limits.events={events}"));
+        let memory = self.max_memory.map(|size| format!("run.limits.memory={size}"));
+        self.set.iter().cloned().chain(faults).chain(events).chain(memory).collect()
+    }
+
+    /// Reads each `@FILE`, which is for `scenarios`, and moves all options into `set`.
+    pub fn complete(&mut self, scenarios: &[String]) -> Result<(), FileError> {
+        override_files::expand(&mut self.set, scenarios)?;
+        *self = OverrideArgs { set: self.lines(), ..OverrideArgs::default() };
+        Ok(())
     }
 }
 

@@ -26,7 +26,7 @@ pub fn check_sample<'a>(
     seed: u64,
 ) -> Option<ExitCode> {
     let all: Vec<&ValidScenario> = scenarios.into_iter().collect();
-    super::notes::short_names(all.iter().copied());
+    super::notes::readings(all.iter().copied());
     crate::input::notes::print_dropped(all.iter().copied());
     all.iter()
         .find(|loaded| loaded.scenario.model.external().is_some())
@@ -74,13 +74,14 @@ pub fn report(result: Result<(), Nondeterminism>) -> Option<ExitCode> {
 /// Handles a command that needs a failing run but got none. Normally returns `reason` as an error. If `args` names a
 /// capsule of a custom model that this build saved, and the run no longer matches it, reports nondeterminism instead.
 pub fn no_failure(args: &ScenarioArgs, seed: u64, reason: &str) -> Result<ExitCode, CliError> {
-    let stored = crate::commands::replay::load_run(&args.scenario, &args.set).ok().filter(|capsule| {
-        let is_own = capsule.build.is_none() && !registry::is_built_in(&capsule.loaded.scenario.model);
-        is_own
-            && !capsule.loaded.has_changed_programs
-            && capsule.seed == seed
-            && capsule.fingerprint.is_some()
-    });
+    let stored =
+        crate::commands::replay::load_run(&args.scenario, &args.overrides.set).ok().filter(|capsule| {
+            let is_own = capsule.build.is_none() && !registry::is_built_in(&capsule.loaded.scenario.model);
+            is_own
+                && !capsule.loaded.has_changed_programs
+                && capsule.seed == seed
+                && capsule.fingerprint.is_some()
+        });
     let code = confirm(&stored).ok_or_else(|| cli_error(reason))?;
     say!("squall: if you have changed the capsule, remove its line `fingerprint`");
     Ok(code)

@@ -18,13 +18,25 @@ pub enum CliError {
 }
 
 impl CliError {
-    /// Prints the error and returns the exit code.
-    pub fn report(self) -> ExitCode {
+    /// Prints the error, and then the text `more`. Returns the exit code.
+    pub fn report_with(&self, more: &str) -> ExitCode {
         let CliError::CannotRun(error) = self;
-        let text = crate::cli::usage_errors::with_typo_hint(&format!("{error:#}"));
+        let text = crate::cli::usage_errors::with_typo_hint(&self.to_string()) + more;
         say!("squall: {text}");
-        ErrorDetails::of(&error, &text).record();
+        ErrorDetails::of(error, &text).record();
         ExitCode::from(2)
+    }
+
+    pub fn of_scenario(&self) -> Option<&ScenarioError> {
+        let CliError::CannotRun(error) = self;
+        error.downcast_ref()
+    }
+}
+
+impl Display for CliError {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let CliError::CannotRun(error) = self;
+        write!(f, "{error:#}")
     }
 }
 

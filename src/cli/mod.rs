@@ -21,6 +21,8 @@ pub(crate) mod usage_errors;
 #[cfg(feature = "programs")]
 pub(crate) mod variables;
 
+use std::slice::from_ref;
+
 use clap::{Parser, Subcommand};
 pub(crate) use help::grammar;
 
@@ -49,7 +51,7 @@ use crate::commands::shell::schema::SchemaArgs;
 use crate::commands::show::ShowArgs;
 use crate::commands::shrink::ShrinkArgs;
 use crate::commands::sweep::SweepArgs;
-use crate::input::override_files;
+use arguments::{OverrideArgs, ScenarioArgs};
 
 /// A deterministic simulator for distributed systems.
 #[derive(Debug, Parser)]
@@ -69,7 +71,12 @@ const LONG: &str = "A deterministic simulator for distributed systems.\n\n\
     the scenario and a seed. A model gives the same bytes on every machine. Programs and servers repeat with the \
     same binaries on the same machine.";
 
-const AFTER: &str = "Start with:\n  squall play\n  squall list scenarios\n  squall run raft/minority-partition --out out\n\n\
+const AFTER: &str = "Start with:
+  squall play
+  squall run raft --fault \"crash leader at 5s for 2s\"
+  squall sweep paxos --vary nodes=3,5,7 --metric write_p99,messages
+  squall compare service --vary web.retries=0,2 --fault \"slow stock 3x for 10s\" --require \"p99 < 500ms\"
+`squall list models`, `list faults` and `list metrics` have the words.\n\n\
     Exit codes: 0 expected result, 1 unexpected result, 2 cannot run, 3 internal error or nondeterminism.";
 
 /// The subcommands of `squall`.
@@ -163,12 +170,9 @@ impl Command {
         }
     }
 
-    /// Replaces each `@FILE` by its overrides, and converts `--max-events` and `--max-memory` into overrides.
-    pub fn complete_overrides(&mut self) -> Result<(), error::CliError> {
-        if let Command::Lint(args) = self {
-            override_files::expand(&mut args.set)?;
-        }
-        let (limits, set) = match self {
+    /// Returns the scenarios that the command loads, and the options that change them.
+    pub(crate) fn scenarios(&mut self) -> Option<(&[String], &mut OverrideArgs)> {
+        let ScenarioArgs { scenario, overrides } = match self {
             Command::Run(RunArgs { scenario, .. })
             | Command::Play(PlayArgs { scenario, .. })
             | Command::Explore(ExploreArgs { scenario, .. })
@@ -177,18 +181,26 @@ impl Command {
             | Command::Shrink(ShrinkArgs { scenario, .. })
             | Command::Diagnose(DiagnoseArgs { scenario, .. })
             | Command::Capacity(CapacityArgs { scenario, .. })
-            | Command::Metastable(MetastableArgs { scenario, .. }) => (&scenario.limits, &mut scenario.set),
-            Command::Compare(CompareArgs { limits, set, .. })
-            | Command::Replay(ReplayArgs { limits, set, .. })
-            | Command::Export(ExportArgs { limits, set, .. }) => (&*limits, set),
+            | Command::Metastable(MetastableArgs { scenario, .. }) => scenario,
+            Command::Compare(CompareArgs { scenarios, overrides, .. })
+            | Command::Lint(LintArgs { files: scenarios, overrides, .. }) => {
+                return Some((scenarios, overrides));
+            }
+            Command::Replay(ReplayArgs { scenario, overrides, .. })
+            | Command::Export(ExportArgs { scenario, overrides, .. }) => {
+                return Some((from_ref(scenario), overrides));
+            }
             #[cfg(feature = "services")]
-            Command::Validate(args) => (&args.scenario.limits, &mut args.scenario.set),
+            Command::Validate(args) => &mut args.scenario,
             #[cfg(feature = "programs")]
-            Command::Debug(args) => (&args.scenario.limits, &mut args.scenario.set),
-            _ => return Ok(()),
+            Command::Debug(args) => &mut args.scenario,
+            _ => return None,
         };
-        override_files::expand(set)?;
-        limits.set(set);
-        Ok(())
+        Some((from_ref(scenario), overrides))
+    }
+
+    /// Turns `@FILE`, `--fault` and the limits into overrides.
+    pub fn complete_overrides(&mut self) -> Result<(), error::CliError> {
+        Ok(self.scenarios().map_or(Ok(()), |(scenarios, overrides)| overrides.complete(scenarios))?)
     }
 }

@@ -3,15 +3,51 @@
 use indexmap::IndexSet;
 use scenarios::campaigns::manifest::RunManifest;
 use scenarios::format::escape::quoted;
+use scenarios::format::short_forms::{FaultLines, Reading};
 use scenarios::format::validated::ValidScenario;
 use studies::options::metric_names::Completion;
 
-/// Prints the path of each short name.
-pub fn short_names<'a>(scenarios: impl IntoIterator<Item = &'a ValidScenario>) {
-    let names: IndexSet<_> = scenarios.into_iter().flat_map(|loaded| &loaded.short_names).collect();
-    for (name, path) in names {
-        say!("squall: {name} is {path}");
+/// Most readings that a command prints, and most paths in one.
+const READINGS_MAX: usize = 16;
+
+/// Prints what each word of the overrides has set, and what has followed.
+pub fn readings<'a>(scenarios: impl IntoIterator<Item = &'a ValidScenario>) {
+    let each =
+        |loaded: &'a ValidScenario| loaded.readings.iter().flat_map(|reading| sentences(reading, loaded));
+    let all: IndexSet<String> = scenarios.into_iter().flat_map(each).collect();
+    for sentence in all.iter().take(READINGS_MAX) {
+        say!("squall: {sentence}");
     }
+    if all.len() > READINGS_MAX {
+        say!("squall: … and {} more such changes", all.len() - READINGS_MAX);
+    }
+}
+
+fn sentences(reading: &Reading, loaded: &ValidScenario) -> Vec<String> {
+    let sentence = match reading {
+        Reading::Name { name, path } => format!("{name} is {path}"),
+        Reading::Word { name, paths } if paths.len() > READINGS_MAX => {
+            format!(
+                "{name} sets {} and {} more",
+                paths[..READINGS_MAX].join(", "),
+                paths.len() - READINGS_MAX
+            )
+        }
+        Reading::Word { name, paths } => format!("{name} sets {}", paths.join(", ")),
+        Reading::Namesake { name, path } => {
+            format!("{path} is another setting, which stays; write model.{name} to change it")
+        }
+        Reading::RateOfEach { name } => {
+            format!("{name} is that of each client; `load` sets that of all together")
+        }
+        Reading::Follower(line) => format!("a setting follows: {line}"),
+        Reading::FaultsFrom(first) => {
+            let lines = FaultLines::of(&loaded.scenario);
+            let added = loaded.scenario.faults.iter().skip(*first);
+            return added.map(|fault| format!("fault: {}", lines.text(fault))).collect();
+        }
+    };
+    vec![sentence]
 }
 
 /// Prints the dropped settings of a folder's scenarios.

@@ -140,7 +140,7 @@ impl CompareOptions {
         overrides: Vec<String>,
     ) -> Result<compare::study::Request, CliError> {
         let mut change = self.change.clone();
-        override_files::expand(&mut change)?;
+        override_files::expand(&mut change, &scenarios)?;
         if change.is_empty() && !self.change.is_empty() {
             return Err(cli_error("the file of --change has no override, so there is nothing to compare"));
         }

@@ -64,7 +64,7 @@ pub struct DiagnoseArgs {
 
 /// Runs `squall diagnose`.
 pub fn run(args: &DiagnoseArgs) -> Result<ExitCode, CliError> {
-    let loaded = scenarios::resolve::load(&args.scenario.scenario, &args.scenario.set)?;
+    let loaded = scenarios::resolve::load(&args.scenario.scenario, &args.scenario.overrides.set)?;
     let seed = args.seed.unwrap_or(loaded.seed());
     say!("squall: {} with seed {seed}", loaded.name);
     if let Some(code) = determinism_guard::check_sample([&loaded], seed) {
@@ -99,7 +99,7 @@ pub fn run(args: &DiagnoseArgs) -> Result<ExitCode, CliError> {
     }
     print(&if args.all { story::full_text(&told) } else { story::short_text(&told, witness(&run.failed)) })?;
     if told.findings().len() < FINDINGS_MIN {
-        let again = command("replay", &args.scenario.scenario, &args.scenario.set, seed);
+        let again = command("replay", &args.scenario.scenario, &args.scenario.overrides.set, seed);
         let has_start = run.outcome.blamed().is_some() || run.outcome.record.violation.is_some();
         print(&format!("\nevent by event\n  {again}{}\n", if has_start { " --why" } else { "" }))?;
     }
@@ -132,7 +132,7 @@ fn ending(
     told: &Narrative,
     caveats: Vec<String>,
 ) -> Screen {
-    let command = |verb: &str| command(verb, &args.scenario.scenario, &args.scenario.set, seed);
+    let command = |verb: &str| command(verb, &args.scenario.scenario, &args.scenario.overrides.set, seed);
     let mut end = Screen { caveats, ..Screen::default() };
     if !args.all {
         end.suggest("details", "add --all");

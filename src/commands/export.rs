@@ -11,7 +11,7 @@ use scenarios::format::escape::visible;
 use scenarios::format::validated::ValidScenario;
 use sim_core::{SimDuration, Time};
 
-use crate::cli::arguments::LimitArgs;
+use crate::cli::arguments::OverrideArgs;
 use crate::cli::error::{CliError, cli_error};
 use crate::commands::replay::{load_run, parse_time};
 use crate::out_dir::{self, deferred_errors, sharing};
@@ -27,12 +27,9 @@ pub struct ExportArgs {
     /// csv (events), timeseries (curves as CSV) or jepsen
     #[arg(long = "format", value_name = "FORMAT", value_parser = target)]
     pub to: Target,
-    /// Override a field, as in cluster.nodes=7; repeatable
-    #[arg(long = "set", value_name = "PATH=VALUE", add = crate::cli::complete::fields())]
-    pub set: Vec<String>,
-    /// Resource limits for the run.
+    /// The changes.
     #[command(flatten)]
-    pub limits: LimitArgs,
+    pub overrides: OverrideArgs,
     /// Seed [default: the capsule's or the scenario's, else 1]
     #[arg(long, value_name = "N")]
     pub seed: Option<u64>,
@@ -131,7 +128,7 @@ fn check_step(
 
 /// Runs `squall export`.
 pub fn export(args: &ExportArgs) -> Result<ExitCode, CliError> {
-    let capsule = load_run(&args.scenario, &args.set)?;
+    let capsule = load_run(&args.scenario, &args.overrides.set)?;
     let seed = args.seed.unwrap_or(capsule.seed);
     let from = args.from.as_deref().map_or(Ok(Time::ZERO), parse_time)?;
     let until = args.until.as_deref().map_or(Ok(Time::NEVER), parse_time)?;

@@ -11,6 +11,7 @@ use scenarios::resolve::load;
 use serde_json::json;
 use sim_core::types::number::counted;
 
+use crate::cli::arguments::OverrideArgs;
 use crate::cli::error::CliError;
 use crate::cli::error_document::ErrorDetails;
 use crate::cli::{notes, usage_errors};
@@ -24,10 +25,10 @@ const SCENARIO_BYTES_MAX: u64 = 1 << 20;
 pub struct LintArgs {
     /// Scenario files or capsules, in RON, YAML or JSON
     #[arg(value_name = "FILE", required = true, value_hint = ValueHint::FilePath)]
-    files: Vec<String>,
-    /// Override a field of each scenario, as in cluster.nodes=7; repeatable
-    #[arg(long = "set", value_name = "PATH=VALUE", add = crate::cli::complete::fields())]
-    pub set: Vec<String>,
+    pub files: Vec<String>,
+    /// The changes.
+    #[command(flatten)]
+    pub overrides: OverrideArgs,
     /// Print the result as JSON
     #[arg(long)]
     json: bool,
@@ -37,9 +38,9 @@ pub struct LintArgs {
 pub fn lint(args: &LintArgs) -> Result<ExitCode, CliError> {
     let (mut documents, mut first_error) = (Vec::new(), None);
     for file in &args.files {
-        match load(file, &args.set) {
+        match load(file, &args.overrides.set) {
             Ok(loaded) => {
-                notes::short_names([&loaded]);
+                notes::readings([&loaded]);
                 loaded.notes.iter().for_each(|note| say!("{file}: {note}"));
                 if !args.json {
                     print(&format!("{file}: valid; {}\n", summary(&loaded)))?;
@@ -48,8 +49,9 @@ pub fn lint(args: &LintArgs) -> Result<ExitCode, CliError> {
                 documents.push(json!({ "file": file, "valid": true, "scenario_hash": hash, "notes": notes }));
             }
             Err(error) => {
+                let text =
+                    usage_errors::with_typo_hint(&error.to_string()) + &super::mistakes::in_file(&error);
                 let error = anyhow::Error::from(error);
-                let text = usage_errors::with_typo_hint(&error.to_string());
                 say!("squall: {text}");
                 let details = ErrorDetails::of(&error, &text).to_json();
                 documents.push(json!({ "file": file, "valid": false, "error": details }));

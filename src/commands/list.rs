@@ -78,6 +78,9 @@ pub fn list(args: &ListArgs) -> Result<ExitCode, CliError> {
             return Err(cli_error(format!("nothing in this list mentions \"{word}\"")));
         }
     }
+    if kind == Kind::Faults && !args.json && args.word.is_none() {
+        terminal::print(&format!("{}\n\n", catalog::FAULT_LINE))?;
+    }
     print(items, args.json, |item| document(item, kind))
 }
 

@@ -18,6 +18,7 @@ pub(crate) mod limits;
 pub(crate) mod lint;
 pub(crate) mod list;
 pub(crate) mod merge;
+mod mistakes;
 pub(crate) mod new;
 pub(crate) mod play;
 pub(crate) mod replay;
@@ -29,6 +30,7 @@ pub(crate) mod sweep;
 #[cfg(feature = "programs")]
 pub(crate) mod test;
 
+use std::panic::AssertUnwindSafe;
 use std::process::ExitCode;
 
 use scenarios::format::build_id::program;
@@ -76,7 +78,9 @@ fn run_command() -> ExitCode {
     let code = match result {
         Ok(Ok(_)) if lacks_files => ExitCode::from(2),
         Ok(Ok(code)) => code,
-        Ok(Err(error)) => error.report(),
+        Ok(Err(error)) => error.report_with(
+            &std::panic::catch_unwind(AssertUnwindSafe(|| mistakes::after(&error))).unwrap_or_default(),
+        ),
         Err(panic) => report_panic(&panic_message(&*panic)),
     };
     error_document::print();

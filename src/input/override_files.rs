@@ -3,9 +3,13 @@
 
 use std::path::Path;
 
+use scenarios::catalog::typed_overrides::first_reinterpreted;
+use scenarios::resolve::load;
+
 use super::file_error::FileError;
 
-pub fn expand(overrides: &mut Vec<String>) -> Result<(), FileError> {
+/// Replaces each `@FILE` by its overrides, which are for `scenarios`.
+pub fn expand(overrides: &mut Vec<String>, scenarios: &[String]) -> Result<(), FileError> {
     for item in std::mem::take(overrides) {
         let Some(name) = item.strip_prefix('@') else {
             overrides.push(item);
@@ -18,7 +22,17 @@ pub fn expand(overrides: &mut Vec<String>) -> Result<(), FileError> {
             line: Some(line),
             reason: reason.into(),
         };
-        overrides.extend(parse(&text).map_err(at)?);
+        let lines = parse(&text).map_err(at)?;
+        let mut loaded = scenarios.iter().filter_map(|scenario| load(scenario, overrides).ok());
+        if let Some((word, path)) = loaded.find_map(|loaded| first_reinterpreted(&loaded, &lines)) {
+            let line = text.lines().position(|line| line.trim_start().starts_with(&word)).unwrap_or(0) + 1;
+            let reason = format!(
+                "up to 0.1.5, `{word}` has set only {path}, and now it sets other fields; write that path to keep the \
+                 meaning, or give the line with --set"
+            );
+            return Err(at((line, &reason)));
+        }
+        overrides.extend(lines);
     }
     Ok(())
 }

@@ -110,7 +110,7 @@ impl Sim {
 
     fn overrides(&self) -> Result<Vec<String>, Error> {
         let mut overrides = self.overrides.clone();
-        override_files::expand(&mut overrides).map_err(Error::of)?;
+        override_files::expand(&mut overrides, std::slice::from_ref(&self.scenario)).map_err(Error::of)?;
         Ok(overrides)
     }
 

@@ -10,11 +10,10 @@ use studies::document::to_json;
 use studies::{capacity, compare, sweep};
 
 use super::{Error, NEVER_STOPS, Sim};
-use crate::cli::arguments::LimitArgs;
+use crate::cli::arguments::OverrideArgs;
 use crate::cli::determinism_guard;
 use crate::cli::error::CliError;
 use crate::cli::study_options::{CapacityOptions, CompareOptions, SweepOptions};
-use crate::input::override_files;
 
 /// These write files or give consent.
 const ONLY_FOR_COMMANDS: [&str; 8] =
@@ -26,10 +25,8 @@ const WITHOUT_EFFECT: [&str; 2] = ["--all", "--json"];
 #[derive(Parser)]
 #[command(no_binary_name = true)]
 struct Options<T: Args> {
-    #[arg(long, value_name = "PATH=VALUE")]
-    set: Vec<String>,
     #[command(flatten)]
-    limits: LimitArgs,
+    overrides: OverrideArgs,
     #[command(flatten)]
     study: T,
 }
@@ -177,11 +174,10 @@ impl Sim {
         }
         let words = words.iter().filter(|word| !WITHOUT_EFFECT.contains(word));
         let matches = Options::<T>::command().name(study).try_get_matches_from(words).map_err(Error::of)?;
-        let Options { set, limits, study } = Options::from_arg_matches(&matches).map_err(Error::of)?;
-        let mut overrides = [self.overrides.clone(), set].concat();
-        override_files::expand(&mut overrides).map_err(Error::of)?;
-        limits.set(&mut overrides);
-        Ok((study, overrides))
+        let Options { overrides: mut own, study } = Options::from_arg_matches(&matches).map_err(Error::of)?;
+        own.set.splice(..0, self.overrides.iter().cloned());
+        own.complete(std::slice::from_ref(&self.scenario)).map_err(Error::of)?;
+        Ok((study, own.set))
     }
 
     /// Returns the seeds of [`Sim::seeds`], or else those of the option.

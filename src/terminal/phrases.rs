@@ -22,7 +22,7 @@ pub fn wrapped(text: &str, indent: &str) -> String {
 
 /// Formats the footer of a metrics table that counts the omitted metrics. Empty if there are none.
 pub fn omitted_note(folded: usize, zero: usize, clients: usize) -> String {
-    let folded = (folded > 0).then(|| format!("{folded} more with --metrics"));
+    let folded = (folded > 0).then(|| format!("{folded} more with --all"));
     let zero = (zero > 0).then(|| format!("{zero} more are 0"));
     let clients = (clients > 0).then(|| format!("{clients} more per client in --json"));
     let parts: Vec<String> = folded.into_iter().chain(zero).chain(clients).collect();
@@ -48,7 +48,7 @@ mod tests {
     #[test]
     fn what_a_table_leaves_out_is_counted() {
         assert_eq!(omitted_note(0, 0, 0), "");
-        let line = "  (3 more with --metrics; 2 more are 0; 1 more per client in --json)\n";
+        let line = "  (3 more with --all; 2 more are 0; 1 more per client in --json)\n";
         assert_eq!(omitted_note(3, 2, 1), line);
     }
 

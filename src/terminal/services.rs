@@ -16,16 +16,16 @@ use crate::terminal::table::Table;
 /// Maximum number of critical path segments listed.
 const PARTS_SHOWN: usize = 8;
 
-/// Formats the tables of services, edges, subscriptions, pools and locks, and the critical path. Empty if the run has
-/// no services.
-pub fn summary(outcome: &Outcome) -> String {
-    let Some(figures) = graph_stats(&outcome.record) else { return String::new() };
+/// Formats the table of services, and apart from it those of edges, subscriptions, pools and locks, and the critical path.
+/// Both are empty if the run has no services.
+pub fn summary(outcome: &Outcome) -> [String; 2] {
+    let Some(figures) = graph_stats(&outcome.record) else { return <_>::default() };
     let titled = |own: FigureTable| {
         let head = own.head.iter().map(|name| (*name).to_string()).collect();
         format!("\n{}\n{}", own.title, table(&[vec![head], own.rows].concat()))
     };
     let parts: String = service_tables(&outcome.record).into_iter().map(titled).collect();
-    [services(&figures), edges(&figures, &outcome.record), parts, path(&figures)].concat()
+    [services(&figures), [edges(&figures, &outcome.record), parts, path(&figures)].concat()]
 }
 
 /// Returns true if the service tables already show this metric.

@@ -49,7 +49,7 @@ impl Group {
 
     /// Returns whether a target may choose a node of this group.
     pub(super) fn may_be(&self, target: &Target) -> bool {
-        match target {
+        match target.pool() {
             Target::Nodes(nodes) => nodes.iter().any(|node| self.nodes.contains(node)),
             Target::Group(name) => *name == self.name,
             Target::OneOf(names) => names.contains(&self.name),
@@ -79,7 +79,7 @@ impl Group {
                 Target::Nodes(nodes.iter().filter(|node| self.nodes.contains(node)).cloned().collect())
             }
             Target::All | Target::Group(_) => Target::Group(self.name.clone()),
-            Target::Role(_) | Target::NotRole(_) | Target::Zone(_) => line.target.clone(),
+            Target::Role(_) | Target::NotRole(_) | Target::Zone(_) | Target::Among(..) => line.target.clone(),
             _ => Target::OneOf(vec![self.name.clone()]),
         };
         match &line.fault {
@@ -218,7 +218,7 @@ fn is_aimed_at(node: Peer, (index, line): (usize, &PlannedFault), record: &Recor
     use TriggerCondition::{Becomes, Logs, Mark};
     let group = record.group_of(node);
     let place = record.nodes[node.index()].place.as_str();
-    match &line.target {
+    match line.target.pool() {
         Target::Nodes(names) => names.contains(&record.name_of(node)),
         Target::Group(name) => name == group,
         Target::OneOf(names) => names.iter().any(|name| name == group),

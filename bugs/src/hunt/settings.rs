@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use scenarios::format::schema::Scenario;
+use scenarios::format::short_forms::FaultLines;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::knobs::{Knobs, interned, is_set};
 use serde::{Deserialize, Deserializer, Serialize};
@@ -197,7 +198,8 @@ pub(super) fn changed(base: &Scenario, run: &Scenario) -> Vec<Changed> {
         all.extend(ignored.iter().skip(own.ignored().1.len()).map(|name| added(path, name.text())));
     }
     all.extend(run.clients.iter().skip(base.clients.len()).map(|group| added(CLIENTS, group.text())));
-    all.extend(run.faults.iter().skip(base.faults.len()).map(|fault| added(FAULTS, fault.text())));
+    let lines = FaultLines::of(run);
+    all.extend(run.faults.iter().skip(base.faults.len()).map(|fault| added(FAULTS, lines.text(fault))));
     all.extend(
         run.interventions
             .iter()

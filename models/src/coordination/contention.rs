@@ -13,7 +13,7 @@ use sim_core::policy::backoff::Backoff;
 use sim_core::{Call, ConfigError, Context, Describe, Node, NodeGroup, Peer, SimDuration};
 
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
-use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, CommonSetting, Model, NodeState, StateView, Vocabulary};
 
 /// Contention for one row under optimistic concurrency.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
@@ -102,6 +102,8 @@ impl Model for Contention {
         messages: <ContentionNode as Node>::MESSAGE_KINDS,
     });
     const HOOKS: ModelHooks<Self> = built_in_hooks!(Contention);
+
+    const SETTINGS: &'static [CommonSetting] = &[CommonSetting::NoReplicas];
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         if cluster.nodes < 2 {

@@ -4,6 +4,7 @@
 //! Built-in models and models in other crates implement the same trait. Most of its members have defaults.
 
 pub mod capabilities;
+mod common_setting;
 pub mod deadlock;
 pub mod exchanges;
 pub mod external;
@@ -32,6 +33,7 @@ use sim_core::{
 
 pub use sim_core::Vocabulary;
 
+pub use common_setting::CommonSetting;
 use hooks::ModelHooks;
 pub use knob::Knob;
 pub use node_count::NodeCount;
@@ -109,6 +111,10 @@ pub trait Model:
     }
 
     // Settings
+
+    /// Declares the fields for which the common settings stand, and the fields that depend on each other. Default: `nodes` and
+    /// `replicas` set `cluster.nodes`, and `timeout` and `retries` are those of the clients.
+    const SETTINGS: &'static [CommonSetting] = &[];
 
     /// Checks the settings against the cluster. Default: all settings are valid.
     ///

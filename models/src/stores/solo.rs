@@ -13,7 +13,7 @@ use sim_core::{
 
 use crate::interface::facts::ReplicaValue;
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
-use crate::interface::{Cluster, Contents, Delays, Model, NodeState, StateView};
+use crate::interface::{Cluster, CommonSetting, Contents, Delays, Model, NodeState, StateView};
 use crate::kit::wal::Journal;
 use crate::kit::wal::codec::{Reader, Writer};
 
@@ -154,6 +154,8 @@ impl Model for Solo {
     const NAME: &'static str = "Solo";
     const SUMMARY: &'static str = "one server with a map, the other nodes point to it; no replication";
     const HOOKS: ModelHooks<Self> = built_in_hooks!(Solo);
+
+    const SETTINGS: &'static [CommonSetting] = &[CommonSetting::NoReplicas];
 
     fn offers(&self, call: &Call) -> bool {
         matches!(call, Call::Read | Call::Write(_) | Call::Cas { .. })

@@ -24,6 +24,7 @@ use crate::syntax::{kind_of, nearest};
 /// If nothing matches, returns similar names as suggestions.
 pub fn explain(name: &str) -> Result<String, Vec<String>> {
     let mut sections: Vec<String> = glossary::terms_named(name).iter().map(ToString::to_string).collect();
+    sections.extend(super::words::explain(name));
     match explain_thing(name) {
         Ok(text) => sections.push(text),
         Err(near) => {

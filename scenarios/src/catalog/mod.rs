@@ -6,13 +6,16 @@
 pub mod explain;
 pub mod field_paths;
 mod glossary;
+pub mod later_mistakes;
 pub mod main_metrics;
 mod mentions;
-pub mod short_names;
+pub(crate) mod short_names;
 #[cfg(test)]
 mod tests;
+pub mod typed_overrides;
 mod types;
 mod vocabulary;
+mod words;
 
 use checks::metric;
 use checks::query::{CATALOGUE, MAELSTROM_WORKLOADS};
@@ -27,6 +30,7 @@ use crate::format::schema::{CheckSpec, FILE_SHAPE};
 pub use explain::explain;
 pub use glossary::{GLOSSARY, Term, glossary_page, terms_named};
 pub use types::{is_one_type, model_suffix, types_in};
+pub use words::FAULT_LINE;
 
 /// A named entry of the catalogue.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -105,7 +109,11 @@ pub fn list(kind: Kind) -> Vec<Item> {
         Kind::Models => models().iter().map(|model| item(model.name, model.summary)).collect::<Vec<_>>(),
         Kind::Faults => {
             let named = PRESETS.iter().map(|preset| item(preset.name, format!("a plan: {}", preset.about)));
-            variants(Fault::SHAPE).into_iter().chain(named).collect::<Vec<_>>()
+            let with_lines = |kind: Item| match words::samples(&kind.name).join(", ") {
+                lines if lines.is_empty() => kind,
+                lines => item(kind.name, format!("{lines}: {}", kind.about)),
+            };
+            variants(Fault::SHAPE).into_iter().map(with_lines).chain(named).collect::<Vec<_>>()
         }
         Kind::Checks => {
             let asked = |(name, about): &(&str, &str)| item(*name, format!("check --model: {about}"));

@@ -9,64 +9,21 @@ use crate::catalog::field_paths::{self, standard};
 use crate::format::build_id::program;
 use crate::format::error::ScenarioError;
 use crate::format::escape::file_argument;
+use crate::format::short_forms::Word;
 use crate::format::validated::ValidScenario;
 use crate::syntax::distributions::MEAN;
-use crate::syntax::{Diagnostic, nearest, path_steps};
+use crate::syntax::{Correction, Diagnostic, letters, nearest, path_steps};
 
 /// Most settings that an error lists.
 const LISTED_MAX: usize = 12;
-
-/// Common words, each with the words that the scenario format has in its place.
-const SYNONYMS: [(&str, &str); 3] = [("skew", "clock.offset"), ("retries", "attempts"), ("drop", "loss")];
-
-/// Overrides with full paths.
-#[derive(Default)]
-pub struct Expanded {
-    pub overrides: Vec<String>,
-    /// Each short name with its path.
-    pub(crate) names: Vec<(String, String)>,
-}
 
 struct Setting {
     path: String,
     steps: Vec<String>,
     about: String,
+    choices: Vec<&'static str>,
     /// Whether a name means this setting only if it fits no other.
     is_secondary: bool,
-}
-
-/// Replaces the short names in overrides of `scenario`. Leaves errors in values for the caller to find.
-pub fn expand(mut scenario: ValidScenario, overrides: &[String]) -> Result<Expanded, ScenarioError> {
-    let mut expanded = Expanded::default();
-    // Some overrides are valid only together with later ones.
-    let mut pending: Vec<String> = Vec::new();
-    for line in overrides {
-        let name = line.split_once('=').map_or("", |(path, _)| path.trim_end_matches('+'));
-        let mut full = line.clone();
-        let with = |line: &String| scenario.with(&[&pending[..], std::slice::from_ref(line)].concat());
-        let mut changed = with(line);
-        if let Err(ScenarioError::Invalid(error)) = &changed
-            && is_in(error, line)
-            && error.column <= name.chars().count()
-        {
-            // The name may be of a setting that an earlier override fails to create.
-            let first_error = |own| scenario.with(&pending).err().unwrap_or(own);
-            if let Some(path) = path_of(&scenario, name.trim(), error).map_err(first_error)? {
-                full = format!("{path}{}", &line[name.len()..]);
-                changed = with(&full);
-                expanded.names.push((name.trim().to_string(), path));
-            }
-        }
-        match changed {
-            Ok(changed) => {
-                scenario = changed;
-                pending.clear();
-            }
-            Err(_) => pending.push(full.clone()),
-        }
-        expanded.overrides.push(full);
-    }
-    Ok(expanded)
 }
 
 /// Returns whether an error is at the first word of an override, as that of a short name is.
@@ -79,12 +36,19 @@ fn is_in(error: &Diagnostic, line: &str) -> bool {
     line.lines().next() == Some(&error.text)
 }
 
-/// Returns the only path that fits `name`, or `None` if `error` already has the best advice.
-fn path_of(
+/// Returns the only path that fits the name in `line`, which has failed with `error`. Returns `None` if the error has another
+/// cause, or already has the best advice.
+pub(super) fn path_of(
     scenario: &ValidScenario,
-    name: &str,
-    error: &Diagnostic,
+    line: &str,
+    error: &ScenarioError,
 ) -> Result<Option<String>, ScenarioError> {
+    let name = line.split_once('=').map_or("", |(path, _)| path.trim_end_matches('+'));
+    let ScenarioError::Invalid(error) = error else { return Ok(None) };
+    if !is_in(error, line) || error.column > name.chars().count() {
+        return Ok(None);
+    }
+    let (name, value) = (name.trim(), line.split_once('=').map_or("", |(_, value)| value.trim()));
     let all = settings(scenario)?;
     if all.iter().any(|setting| setting.path == name) {
         return Ok(None);
@@ -94,12 +58,21 @@ fn path_of(
         found if !found.is_empty() => {
             (format!("`{name}` is ambiguous: it fits {} settings", found.len()), found)
         }
-        _ if error.help.is_some() || error.column > 1 => return Ok(None),
+        _ if error.help.is_some() && error.correction.is_none() || error.column > 1 => return Ok(None),
+        _ if error.help.is_some() && name.contains(['.', '[', '>']) => return Ok(None),
         _ => (
-            format!("unknown field `{name}`: no setting of this scenario has that name"),
-            related(&all, name),
+            format!("{} has no setting `{name}`", scenario.scenario.model.name()),
+            related(&all, name, value),
         ),
     };
+    let words = Word::ALL.iter().map(|(_, word, _)| *word).chain([super::typed_overrides::FAULT]);
+    let (scope, last) =
+        name.rsplit_once('.').map_or((String::new(), name), |(scope, last)| (format!("{scope}."), last));
+    let word = nearest(last, words).filter(|word| *word != last).map(|word| format!("{scope}{word}"));
+    let own = candidates
+        .first()
+        .map(|setting| shortest_name(&all, setting).unwrap_or_else(|| setting.path.clone()));
+    let meant = word.or(own).or_else(|| Some(error.correction.clone()?.meant));
     let line = |setting: &&Setting| match shortest_name(&all, setting) {
         Some(short) => format!("\n  {short}, for {}", setting.path),
         None => format!("\n  {}", setting.path),
@@ -111,12 +84,17 @@ fn path_of(
         width: name.chars().count(),
         expected: (!lines.is_empty()).then(|| format!("one of{lines}")),
         help: Some(format!(
-            "{}`{} explain path --of {}` lists all settings",
+            "{}{}`{} explain path --of {}` lists all settings",
+            meant
+                .as_ref()
+                .filter(|_| candidates.len() < 2)
+                .map_or(String::new(), |meant| format!("did you mean `{meant}`? ")),
             in_other_choice(&all, name).filter(|_| matching(&all, name).is_empty()).unwrap_or_default(),
             program(),
             file_argument(&scenario.name)
         )),
-        ..error.clone()
+        correction: meant.map(|meant| Correction { typed: name.into(), meant }),
+        ..(**error).clone()
     })))
 }
 
@@ -129,23 +107,29 @@ fn settings(loaded: &ValidScenario) -> Result<Vec<Setting>, ScenarioError> {
     if loaded.scenario.network.topology.is_some() {
         secondary.push("network.link".into());
     }
+    // A model's own field wins over those of the machines and the links.
+    let of_model = format!("model.{}.", loaded.scenario.model.name());
+    for name in fields.iter().filter_map(|field| field.path.strip_prefix(&of_model)) {
+        secondary.extend(["cluster.processor", "network.link"].map(|above| format!("{above}.{name}")));
+    }
     for (index, group) in loaded.scenario.clients.iter().enumerate() {
         // Such a group only hands its requests to a node, whose calls have the policies.
         if matches!(group.routing, Routing::Local | Routing::LocalFrom(_)) && group.retry.attempts == 1 {
             secondary.push(format!("clients[{index}].retry"));
         }
     }
-    let setting = |path: String, about: String, is_listed: bool| Setting {
+    let setting = |path: String, about: String, choices, is_listed: bool| Setting {
+        choices,
         is_secondary: !is_listed || secondary.iter().any(|start| path.starts_with(start)),
         steps: path_steps(&path),
         path,
         about,
     };
     let mut all: Vec<Setting> =
-        fields.into_iter().map(|field| setting(field.path, field.about, true)).collect();
+        fields.into_iter().map(|field| setting(field.path, field.about, field.choices, true)).collect();
     let outline = field_paths::outline(&loaded.scenario);
     let means = outline.durations.iter().map(|(path, _)| format!("{path}.{MEAN}"));
-    all.extend(means.chain(outline.unlisted).map(|path| setting(path, String::new(), false)));
+    all.extend(means.chain(outline.unlisted).map(|path| setting(path, String::new(), Vec::new(), false)));
     Ok(all)
 }
 
@@ -168,10 +152,18 @@ fn matching<'a>(all: &'a [Setting], name: &str) -> Vec<&'a Setting> {
     found
 }
 
-/// Returns the settings that an unknown name may mean: by their spelling, or else by their description.
-fn related<'a>(all: &'a [Setting], name: &str) -> Vec<&'a Setting> {
-    let name = SYNONYMS.iter().fold(name.to_lowercase(), |name, (word, own)| name.replace(word, own));
+/// Returns the settings that an unknown name may mean: by a choice that only they have, by their spelling, or else by their
+/// description.
+fn related<'a>(all: &'a [Setting], name: &str, value: &str) -> Vec<&'a Setting> {
+    let name = name.to_lowercase();
     let primary = || all.iter().filter(|setting| !setting.is_secondary);
+    let is_chosen =
+        |setting: &&Setting| setting.choices.iter().any(|choice| letters(choice) == letters(value));
+    if let [only] = primary().filter(is_chosen).collect::<Vec<_>>()[..]
+        && value.parse::<bool>().is_err()
+    {
+        return vec![only];
+    }
     let words: Vec<&str> = name.split(['.', '_', '-']).filter(|word| word.len() > 2).collect();
     let near = nearest(&name, primary().filter_map(|setting| setting.steps.last()).map(String::as_str));
     let score = |setting: &Setting| {
@@ -201,7 +193,7 @@ fn shortest_name(all: &[Setting], setting: &Setting) -> Option<String> {
     let is_own = |name: &String| matches!(matching(all, name)[..], [only] if only.path == setting.path);
     // A name that begins like a path may be the path of another setting.
     names.retain(|name| !name.starts_with("model.") && *name != setting.path);
-    [last.to_string()].into_iter().chain(names).find(is_own)
+    [last.to_string()].into_iter().chain(names).filter(|name| Word::of(name).is_none()).find(is_own)
 }
 
 impl Setting {

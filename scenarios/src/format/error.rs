@@ -2,7 +2,8 @@
 
 use std::path::Path;
 
-use crate::format::library;
+use crate::format::build_id::program;
+use crate::format::library::{self, HEALTHY};
 
 /// An error that prevents a scenario from running.
 #[derive(Debug, thiserror::Error)]
@@ -14,16 +15,6 @@ pub enum ScenarioError {
         name: String,
         /// The closest existing name, as a suggestion.
         nearest: Option<String>,
-    },
-    /// The name refers to a group of library scenarios, not to a single scenario.
-    #[error("\"{name}\" is a group of {count} scenarios: {first}, …; `squall list scenarios` lists all")]
-    Group {
-        /// The requested name.
-        name: String,
-        /// Number of scenarios in the group.
-        count: usize,
-        /// The group's first few scenario names, comma-separated.
-        first: String,
     },
     /// No library scenario has the requested tag.
     #[error("no scenario has the tag \"{tag}\"{}", nearest.as_ref().map(|n| format!("; did you mean \"{n}\"?")).unwrap_or_default())]
@@ -68,29 +59,51 @@ impl ScenarioError {
     /// Builds the error for an unknown scenario name, suggesting the closest match.
     #[must_use]
     pub fn not_in_library(name: &str) -> ScenarioError {
-        const FIRST: usize = 4;
         let stem = name.trim_end_matches(".ron").trim_end_matches('/');
         let parts = || {
             library::listed()
                 .into_iter()
                 .filter_map(|full_name| Some((full_name, full_name.split_once('/')?)))
         };
+        let (family, wanted) = stem.split_once('/').unwrap_or((stem, ""));
         let group: Vec<&str> = parts()
-            .filter(|(_, (group, _))| group.eq_ignore_ascii_case(stem))
-            .map(|(full_name, _)| full_name)
+            .filter(|(_, (group, _))| group.eq_ignore_ascii_case(family))
+            .map(|(_, (_, last))| last)
             .collect();
-        if !group.is_empty() {
-            let first = group[..group.len().min(FIRST)].join(", ");
-            return ScenarioError::Group { name: name.to_string(), count: group.len(), first };
+        if !group.is_empty() && !Path::new(family).is_dir() {
+            return ScenarioError::not_in_family(name, &family.to_lowercase(), wanted, &group);
         }
         if let Some(file) = nearest_sibling_file(name) {
             return ScenarioError::NotFound { name: name.to_string(), nearest: Some(file) };
         }
         let last =
             parts().find(|(_, (_, last))| last.eq_ignore_ascii_case(stem)).map(|(full_name, _)| full_name);
-        let all = library::listed().into_iter().chain(library::comparisons());
+        let models = parts().filter(|(_, (_, last))| *last == HEALTHY).map(|(_, (model, _))| model);
+        let all = library::listed().into_iter().chain(library::comparisons()).chain(models);
         let nearest = last.or_else(|| crate::syntax::nearest(stem, all)).map(str::to_string);
         ScenarioError::NotFound { name: name.to_string(), nearest }
+    }
+
+    /// Lists the scenarios of a family, and suggests one of them.
+    fn not_in_family(name: &str, family: &str, wanted: &str, group: &[&str]) -> ScenarioError {
+        const LISTED_MAX: usize = 12;
+        let shared =
+            |own: &&str| wanted.split(['-', '_']).filter(|word| word.len() > 2 && own.contains(word)).count();
+        let similar = group.iter().copied().rev().max_by_key(shared).filter(|own| shared(own) > 0);
+        let near = crate::syntax::nearest(wanted, group.iter().copied()).or(similar);
+        let meant = near.or(group.iter().copied().find(|own| *own == HEALTHY)).unwrap_or(group[0]);
+        let mut listed = group[..group.len().min(LISTED_MAX)].join(", ");
+        if group.len() > LISTED_MAX {
+            listed += &format!(", …; `{} list scenarios {family}/` lists all {}", program(), group.len());
+        }
+        let message = match near {
+            _ if wanted.is_empty() => format!("\"{name}\" is a group of scenarios: {listed}"),
+            Some(near) => format!(
+                "there is no scenario \"{name}\"; did you mean \"{family}/{near}\"? The group has {listed}"
+            ),
+            None => format!("there is no scenario \"{name}\"; the group has {listed}"),
+        };
+        ScenarioError::Word { message, typed: name.into(), meant: Some(format!("{family}/{meant}")) }
     }
 }
 

@@ -13,6 +13,9 @@ const FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/library.rs"))
 /// The group of the scenarios that start real servers.
 const SERVERS: &str = "server/";
 
+/// The name, within a model's group, of the scenario for which the model's name stands.
+pub(crate) const HEALTHY: &str = "healthy";
+
 /// Name and contents of each library comparison.
 const COMPARISONS: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/comparisons.rs"));
 
@@ -41,10 +44,18 @@ pub fn comparison(name: &str) -> Option<&'static str> {
     COMPARISONS.iter().find(|(entry_name, _)| *entry_name == name).map(|(_, text)| *text)
 }
 
-/// Returns the text of a library scenario or comparison.
+/// Returns the text of a library scenario or comparison. A model's name stands for its healthy scenario.
 #[must_use]
 pub fn either(name: &str) -> Option<&'static str> {
-    text(name).or_else(|| comparison(name))
+    let is_file = || std::path::Path::new(name).is_file();
+    text(name).or_else(|| comparison(name)).or_else(|| text(healthy(name).filter(|_| !is_file())?))
+}
+
+/// Returns the name of the scenario that shows a model at work, without faults: `zab/healthy` for `Zab`.
+#[must_use]
+pub fn healthy(model: &str) -> Option<&'static str> {
+    let wanted = format!("{}/{HEALTHY}", crate::syntax::letters(model));
+    FILES.iter().map(|(name, _)| *name).find(|name| *name == wanted)
 }
 
 /// Returns the text of a library scenario.

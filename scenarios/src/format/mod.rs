@@ -18,7 +18,7 @@ pub mod presets;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod rewrite;
 pub mod schema;
-pub(crate) mod short_forms;
+pub mod short_forms;
 pub mod teaching;
 pub(crate) mod unsupported_calls;
 pub mod validated;

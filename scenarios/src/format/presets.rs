@@ -7,8 +7,8 @@ use std::borrow::Cow;
 
 use sim_core::faults::PlannedFault;
 
+use crate::syntax::read_node;
 use crate::syntax::write::tree;
-use crate::syntax::{ParseError, SourceSpan, read_node};
 
 /// A named fault plan.
 #[derive(Clone, Copy, Debug)]
@@ -206,17 +206,6 @@ pub(crate) fn expanded(line: &str) -> Cow<'_, str> {
         Some((path, preset)) => format!("{path}=[{}]", preset.lines).into(),
         None => line.into(),
     }
-}
-
-/// Returns an error if the override names a preset that does not exist.
-pub(crate) fn unknown(line: &str) -> Option<ParseError> {
-    let (_, name) = split_override(line).filter(|(_, name)| find(name).is_none())?;
-    let is_name =
-        name.starts_with(char::is_alphabetic) && name.chars().all(|c| c.is_alphanumeric() || c == '-');
-    let names: Vec<&str> = PRESETS.iter().map(|preset| preset.name).collect();
-    let start = line.len() - name.len();
-    let span = SourceSpan { source: 0, start, end: line.len() };
-    is_name.then(|| ParseError::unknown("fault plan", name, &names).at(span).within("faults"))
 }
 
 fn split_override(line: &str) -> Option<(&str, &str)> {

@@ -3,9 +3,10 @@
 use sim_core::types::describe::Shape;
 
 use crate::format::error::ScenarioError;
-use crate::syntax::Document;
+use crate::format::short_forms;
 use crate::syntax::comment::{MODELINE, marked};
 use crate::syntax::data::write::Data;
+use crate::syntax::{Document, Kind, Node};
 
 /// How a file is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,8 +31,11 @@ pub fn rewrite(
     notation: Notation,
     schema: Option<&str>,
 ) -> Result<String, ScenarioError> {
-    let document = Document::parse(text, name, shape, &[])?;
-    let (comment, mut data) = (document.opening_comment(), Data::of(document.root(), shape));
+    let is_scenario = shape.member("model").is_some();
+    let document =
+        if is_scenario { short_forms::parse(text, name) } else { Document::parse(text, name, shape, &[]) }?;
+    let comment = document.opening_comment();
+    let mut data = if is_scenario { of_scenario(document.root()) } else { Data::of(document.root(), shape) };
     Ok(match notation {
         Notation::Ron => document.to_ron().into_owned(),
         Notation::Yaml => {
@@ -47,6 +51,17 @@ pub fn rewrite(
             serde_json::to_string_pretty(&data).expect("all keys are text") + "\n"
         }
     })
+}
+
+fn of_scenario(root: &Node) -> Data {
+    let model = root.field("model").and_then(Node::name).unwrap_or_default();
+    let Kind::Record(_, fields) = short_forms::shortened(root.clone()).kind else {
+        return Data::Mapping(Vec::new());
+    };
+    let entry = |(key, value): (crate::syntax::Name, Node)| {
+        (key.text.as_str().into(), Data::of(&value, short_forms::shape_of_key(model, &key.text)))
+    };
+    Data::Mapping(fields.into_iter().map(entry).collect())
 }
 
 fn yaml(data: &Data) -> String {

@@ -19,14 +19,9 @@ type Load<'a> = &'a dyn Fn(&[String]) -> Result<Scenario, ScenarioError>;
 /// the short forms.
 pub fn scenario_document(name: &str, text: &str, overrides: &[String]) -> Result<Document, Box<Diagnostic>> {
     let own: Vec<String> = overrides.iter().filter(|line| teaching_field(line).is_none()).cloned().collect();
-    let mut document = Document::parse(text, name, FILE_SHAPE, &[])?;
-    if document.field("services").is_some() && document.field("model").is_none() {
-        let advice =
-            "this is no scenario; for a Compose file, write one with `squall new app.yaml --from FILE`";
-        return Err(document.error_at("services", advice, &[]));
-    }
+    let mut document = short_forms::parse(text, name)?;
     short_forms::expand(&mut document, &own)?;
-    document.reject_unknown_fields()?;
+    document.reject_unknown_fields(&|| short_forms::keys(document.root()))?;
     Ok(document.with_fields_of(Scenario::SHAPE))
 }
 

@@ -8,12 +8,13 @@ use crate::format::error::ScenarioError;
 use crate::format::header_comment::Header;
 use crate::format::ignored::{self, Dropped};
 use crate::format::library::comment_of;
-use crate::format::schema::{CheckSpec, Expect, FILE_SHAPE, LimitsSpec, Scenario};
+use crate::format::schema::{CheckSpec, Expect, LimitsSpec, Scenario};
+use crate::format::short_forms::Reading;
 use crate::format::teaching::{self, scenario_document, with_teaching_of};
 use crate::format::warnings::{self, Warning};
-use crate::format::{presets, short_forms, world_config};
+use crate::format::{short_forms, world_config};
 use crate::syntax::comment::marked;
-use crate::syntax::{Diagnostic, Document, Source, brief, is_data};
+use crate::syntax::{Diagnostic, Document, brief, is_data};
 
 /// A parsed and validated scenario, ready to run.
 #[derive(Clone, Debug)]
@@ -41,8 +42,8 @@ pub struct ValidScenario {
     pub dropped: Vec<Dropped>,
     /// The file's own text, if `text` differs from it. Positions in errors refer to it.
     pub original: Option<String>,
-    /// The short names in the user's overrides, each with the full path that `overrides` has in its place.
-    pub short_names: Vec<(String, String)>,
+    /// How `overrides` derive from those that the user has typed.
+    pub readings: Vec<Reading>,
     /// Whether the scenario is from a capsule, and not from a link or a file that has a seed.
     pub is_capsule: bool,
     /// Whether the scenario is from a capsule that was saved with other programs.
@@ -62,7 +63,7 @@ impl ValidScenario {
 
     /// Returns the path for which a name in the user's overrides stands.
     pub fn full_path<'a>(&'a self, name: &'a str) -> &'a str {
-        self.short_names.iter().find(|(short, _)| short == name).map_or(name, |(_, path)| path)
+        self.readings.iter().find_map(|reading| reading.path_of(name)).unwrap_or(name)
     }
 
     /// Parses `text`, applies `overrides` and validates the result. `name` identifies the scenario in results and
@@ -128,8 +129,7 @@ impl ValidScenario {
         let changed = differs && !overrides.iter().any(states);
         let skipped = if differs { drop_demonstrated(&mut scenario) } else { None };
         let migrated = teaching::migration_note(name, text, overrides);
-        let translated =
-            is_data(text, name).then(|| Document::parse(text, name, FILE_SHAPE, &[])).transpose()?;
+        let translated = is_data(text, name).then(|| short_forms::parse(text, name)).transpose()?;
         let text = &*translated.as_ref().map_or(text.into(), Document::to_ron);
         // Re-serialize only if arrival files must be inlined, since that loses formatting and most comments.
         let rewritten = |scenario: &Scenario| {
@@ -159,7 +159,7 @@ impl ValidScenario {
             seed: None,
             warnings,
             dropped,
-            short_names: Vec::new(),
+            readings: Vec::new(),
             is_capsule: false,
             has_changed_programs: false,
             saved_failure: None,
@@ -224,7 +224,7 @@ impl ValidScenario {
             warnings: Vec::new(),
             dropped: Vec::new(),
             original: None,
-            short_names: Vec::new(),
+            readings: Vec::new(),
             is_capsule: false,
             has_changed_programs: false,
             saved_failure: None,
@@ -282,9 +282,6 @@ fn read(
     arrivals: &[Arrivals],
     overrides: &[String],
 ) -> Result<Scenario, Box<Diagnostic>> {
-    if let Some((line, problem)) = overrides.iter().find_map(|line| Some((line, presets::unknown(line)?))) {
-        return Err(Diagnostic::new(problem, &[Source { label: "--set".into(), text: line.clone() }]));
-    }
     let (document, _) = teaching::expanded_document(name, text, overrides)?;
     let mut scenario = document.read::<Scenario>()?;
     if scenario.cluster.nodes == 0 && scenario.model.get().size().is_none() && replaces_model(overrides) {
@@ -438,7 +435,7 @@ impl Scenario {
         if has_many_times(self) { serialize_apart(self, Layout::Pretty, text) } else { text(self) }
     }
 
-    /// Like `to_brief_text`, but with `load` in place of `clients` if that reads back as the same scenario.
+    /// Like `to_brief_text`, but in the short forms, if that reads back as the same scenario.
     pub fn to_short_text(&self) -> String {
         let long = self.to_brief_text();
         (!has_many_times(self)).then(|| short_forms::contracted(self, &long)).flatten().unwrap_or(long)

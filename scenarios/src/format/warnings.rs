@@ -83,7 +83,7 @@ fn links(network: &NetworkSpec) -> Vec<&LinkConfig> {
 }
 
 fn may_hit(target: &Target, group: &str) -> bool {
-    match target {
+    match target.pool() {
         Target::Group(name) => name == group,
         Target::OneOf(names) => names.iter().any(|name| name == group),
         Target::Nodes(names) => names

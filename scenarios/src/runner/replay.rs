@@ -228,8 +228,18 @@ pub fn text(line: &TraceLine) -> String {
 pub fn command(verb: &str, scenario: &str, overrides: &[String], seed: impl Into<Option<u64>>) -> String {
     let seed = seed.into().map_or_else(String::new, |seed| format!(" --seed {seed}"));
     let mut command = format!("{} {verb} {}{seed}", program(), file_argument(scenario));
-    for line in overrides {
-        command.push_str(&format!(" --set {}", quoted(line)));
+    let is_fault = |line: &&String| fault_line(line).is_some();
+    // `--fault` comes after every `--set`, so it can stand only for the last overrides of the faults.
+    let last_set = overrides.iter().rposition(|line| line.starts_with("faults") && !is_fault(&line));
+    for (index, line) in overrides.iter().enumerate() {
+        command.push_str(&match fault_line(line).filter(|_| Some(index) > last_set) {
+            Some(fault) => format!(" --fault {}", quoted(fault)),
+            None => format!(" --set {}", quoted(line)),
+        });
     }
     command
+}
+
+fn fault_line(line: &str) -> Option<&str> {
+    line.strip_prefix("faults+=").filter(|fault| fault.starts_with(char::is_lowercase))
 }

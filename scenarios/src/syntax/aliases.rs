@@ -8,7 +8,7 @@ use sim_core::types::describe::{Description, Member, Shape};
 use crate::syntax::error::ParseError;
 use crate::syntax::path::{self, Segment, Step};
 use crate::syntax::tree::{Kind, Name, Node};
-use crate::syntax::{locate, spellings};
+use crate::syntax::{distributions, locate, spellings};
 
 /// Gives all fields and variants in a tree their standard names, and translates products' spellings of values. Leaves
 /// unknown names for the deserializer to reject.
@@ -89,6 +89,24 @@ pub(super) fn descend(step: &mut Step, node: Option<&Node>, shape: Shape) -> Opt
     descend(step, content(node?), variant.shape)
 }
 
+/// Returns the variant with this name or alias, or else the only one whose letters are those of the name.
+pub(super) fn choice_named(variants: &[Member], name: &str) -> Option<Member> {
+    // `None` may be the absent value of an optional choice.
+    let may_differ = name != "None" && name.starts_with(char::is_alphabetic);
+    Member::find(variants, name).or_else(|| {
+        let wanted = may_differ.then(|| letters(name))?;
+        let mut found = variants
+            .iter()
+            .filter(|own| own.aliases.iter().chain([&own.name]).any(|own| letters(own) == wanted));
+        found.next().filter(|_| found.next().is_none()).copied()
+    })
+}
+
+/// Returns a name in lower case, without the spaces, hyphens and underscores between its words.
+pub fn letters(name: &str) -> String {
+    name.to_lowercase().replace([' ', '-', '_'], "")
+}
+
 /// The single value in a node's brackets.
 fn content(node: &Node) -> Option<&Node> {
     match &node.kind {
@@ -159,6 +177,10 @@ impl Renamer<'_> {
             }
             (Shape::Fields(members), Kind::Record(_, fields)) => self.fields(fields, members),
             (Shape::Named(describe), kind) => match (describe(), kind) {
+                (description, Kind::Text(_)) if distributions::is_distribution(&description) => {
+                    distributions::expand(node);
+                    Ok(())
+                }
                 (description, _) if description.is_enum => self.variant(node, &description.members),
                 (description, Kind::Record(name, fields)) => {
                     standardize_struct_name(name.as_mut(), &description);
@@ -211,7 +233,7 @@ impl Renamer<'_> {
     fn variant(&self, node: &mut Node, variants: &[Member]) -> Result<(), ParseError> {
         // A product's name for a variant may be a number, or need quotes: `1`, `"when-synced"`.
         if let Kind::Number(text) | Kind::Text(text) = &node.kind
-            && Member::find(variants, text).is_some_and(|variant| variant.name != text)
+            && choice_named(variants, text).is_some_and(|variant| variant.name != text)
         {
             node.kind = Kind::Word(text.clone());
         }
@@ -220,7 +242,7 @@ impl Renamer<'_> {
             Kind::Tuple(Some(name), _) | Kind::Record(Some(name), _) => &mut name.text,
             _ => return Ok(()),
         };
-        let Some(variant) = Member::find(variants, name) else { return Ok(()) };
+        let Some(variant) = choice_named(variants, name) else { return Ok(()) };
         variant.name.clone_into(name);
         let renamed = match &mut node.kind {
             Kind::Tuple(_, items) if items.len() == 1 => self.value(&mut items[0], variant.shape),

@@ -4,7 +4,7 @@ use std::fmt;
 
 use annotate_snippets::{AnnotationKind, Level, Renderer, Snippet};
 
-use crate::syntax::error::ParseError;
+use crate::syntax::error::{Correction, ParseError};
 use crate::syntax::foreign_syntax;
 use crate::syntax::notation::is_data;
 use crate::syntax::tree::Source;
@@ -30,9 +30,21 @@ pub struct Diagnostic {
     pub expected: Option<String>,
     /// A suggested fix.
     pub help: Option<String>,
+    /// The change that `help` suggests.
+    pub correction: Option<Correction>,
+    /// Whether the value is wrong in itself, whatever the rest of the file says.
+    pub is_local: bool,
 }
 
+/// The name of an override's text in errors.
+pub(super) const OVERRIDE: &str = "--set";
+
 impl Diagnostic {
+    #[must_use]
+    pub fn is_in_override(&self) -> bool {
+        self.file == OVERRIDE
+    }
+
     pub(crate) fn new(problem: ParseError, sources: &[Source]) -> Box<Diagnostic> {
         let path = problem.path_text();
         let mut problem = *problem.0;
@@ -40,6 +52,11 @@ impl Diagnostic {
         let Source { label, text } = &sources[source];
         let (start, end) = problem.span.map_or((0, 0), |span| (span.start, span.end));
         let (start, end) = (floor(text, start), floor(text, end.max(start)));
+        // A line such as a fault's is one value, of which only a word may be wrong.
+        let word = problem.correction.as_ref().filter(|_| text[start..end].contains(' '));
+        let word =
+            word.and_then(|word| Some((start + text[start..end].find(&word.typed)?, word.typed.len())));
+        let (start, end) = word.map_or((start, end), |(start, length)| (start, start + length));
         let is_data = source == 0 && is_data(text, label);
         if let Some(in_data) = problem.in_data.take().filter(|_| is_data) {
             (problem.message, problem.help) = in_data;
@@ -62,6 +79,8 @@ impl Diagnostic {
             path: one_line(&path),
             expected: problem.expected,
             help: help.as_deref().map(one_line),
+            correction: problem.correction,
+            is_local: !problem.is_omission,
         })
     }
 }
@@ -117,6 +136,8 @@ mod tests {
             path,
             expected: None,
             help: None,
+            correction: None,
+            is_local: true,
         }
         .to_string()
     }

@@ -1,6 +1,7 @@
-//! Random durations in a syntax tree. An override of the `mean` scales one that has no such field, and keeps its shape.
+//! Random durations in a syntax tree, and in words: `20ms to 40ms`. An override of the `mean` scales one that has no such
+//! field, and keeps its shape.
 
-use sim_core::types::describe::Shape;
+use sim_core::types::describe::{Description, Shape};
 use sim_core::{Describe as _, Distribution, SimDuration};
 
 use crate::syntax::aliases::target_shape;
@@ -11,10 +12,44 @@ use crate::syntax::{de, locate};
 
 pub(crate) const MEAN: &str = "mean";
 
+pub(crate) fn is_distribution(description: &Description) -> bool {
+    Distribution::SHAPE.description().is_some_and(|own| description.is_same(&own))
+}
+
 /// Reads a node, if its shape is that of a distribution.
 pub(crate) fn read(node: &Node, shape: Shape) -> Option<Distribution> {
-    let is_distribution = shape.description()?.is_same(&Distribution::SHAPE.description()?);
-    is_distribution.then(|| de::read_at::<Option<Distribution>>(node).ok().flatten())?
+    is_distribution(&shape.description()?)
+        .then(|| de::read_at::<Option<Distribution>>(node).ok().flatten())?
+}
+
+/// Reads `20ms`, `20ms to 40ms` or `exponential 30ms`.
+pub(crate) fn of_words(words: &[&str]) -> Option<Distribution> {
+    match *words {
+        [time] => time.parse().ok().map(Distribution::Fixed),
+        [min, "to", max] => Some(Distribution::Uniform { min: min.parse().ok()?, max: max.parse().ok()? }),
+        [kind, mean] if kind.eq_ignore_ascii_case("exponential") => {
+            Some(Distribution::Exponential { mean: mean.parse().ok()? })
+        }
+        _ => None,
+    }
+}
+
+/// The inverse of [`of_words`].
+pub(crate) fn in_words(distribution: &Distribution) -> Option<String> {
+    match distribution {
+        Distribution::Fixed(time) => Some(time.to_string()),
+        Distribution::Uniform { min, max } => Some(format!("{min} to {max}")),
+        Distribution::Exponential { mean } => Some(format!("exponential {mean}")),
+        _ => None,
+    }
+}
+
+/// Replaces a distribution in several words by its long form.
+pub(super) fn expand(node: &mut Node) {
+    let words: Vec<&str> = node.as_text().unwrap_or_default().split_whitespace().collect();
+    if let Some(distribution) = of_words(&words).filter(|_| words.len() > 1) {
+        *node = Node::of(&distribution, node.span);
+    }
 }
 
 /// Returns the distribution whose mean `path` names, unless the mean is one of its fields.
@@ -39,6 +74,5 @@ pub(super) fn scaled(distribution: &Distribution, value: &Node) -> Result<Node, 
             return Err(problem.at(value.span).help("set the distribution's own fields"));
         }
     };
-    let text = ron::to_string(&scaled as &dyn erased_serde::Serialize).expect("a distribution has a text");
-    Ok(Node::built(&text, value.span))
+    Ok(Node::of(&scaled, value.span))
 }

@@ -1,8 +1,9 @@
 //! Builds and edits syntax trees. A built node takes the span of the text that it derives from, so errors point there.
 
-use crate::syntax::parse;
+use crate::syntax::path::{Segment, Step};
 use crate::syntax::tree::{Kind, Name, Node, SourceSpan};
 use crate::syntax::write::children_mut;
+use crate::syntax::{locate, parse};
 
 impl Node {
     /// Parses `text`, which must be valid, and gives all its parts the span `span`.
@@ -10,6 +11,17 @@ impl Node {
         let mut node = parse::value_from(text, 0, 0).expect("generated text is valid");
         node.move_to(span);
         node
+    }
+
+    /// Returns the tree of a value, with the span `span`.
+    pub(crate) fn of(value: &dyn erased_serde::Serialize, span: SourceSpan) -> Node {
+        Node::built(&ron::to_string(value).expect("a setting has a text"), span)
+    }
+
+    /// Returns the variant `name` around one value.
+    pub(crate) fn variant(name: &str, content: Node) -> Node {
+        let span = content.span;
+        Node { span, kind: Kind::Tuple(Some(Name { text: name.into(), span }), vec![content]) }
     }
 
     /// Returns a quoted string.
@@ -99,6 +111,38 @@ impl Node {
             Some((_, old)) => *old = value,
             None => fields.push((Name { text: field.to_string(), span: value.span }, value)),
         }
+    }
+
+    /// Returns the value at a path.
+    pub(crate) fn at(&self, path: &[Step]) -> Option<&Node> {
+        path.iter().try_fold(self, |node, step| {
+            locate::step(node, &Segment { step: step.clone(), start: 0, end: 0 })
+        })
+    }
+
+    /// Returns the value at a path, and adds each field that is missing as an empty record.
+    pub(crate) fn entry(&mut self, path: &[Step]) -> Option<&mut Node> {
+        let Some((step, rest)) = path.split_first() else { return Some(self) };
+        if self.name() == Some("Some") {
+            return children_mut(self).next()?.entry(path);
+        }
+        let next = match step {
+            Step::Index(index) => children_mut(self).nth(*index)?,
+            Step::Name(name) if self.name() == Some(name) => {
+                if std::ptr::eq(self.unwrapped(), self) {
+                    self
+                } else {
+                    children_mut(self).next()?
+                }
+            }
+            Step::Name(name) => match self.kind {
+                Kind::Map(ref mut entries) => {
+                    &mut entries.iter_mut().find(|(key, _)| key.as_text() == Some(name))?.1
+                }
+                _ => self.field_or(name, "()")?,
+            },
+        };
+        next.entry(rest)
     }
 
     /// Removes the field, the entry or the item whose value has this span, at any depth.

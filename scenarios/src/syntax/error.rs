@@ -26,7 +26,17 @@ pub(crate) struct Details {
     pub(crate) help: Option<String>,
     /// The message and the help for YAML and JSON, if `message` and `help` speak of RON's brackets.
     pub(super) in_data: Option<(String, Option<String>)>,
+    pub(super) correction: Option<Correction>,
+    /// Whether a field is missing, so that no written value is wrong.
+    pub(super) is_omission: bool,
     mention: Option<Mention>,
+}
+
+/// A change of the user's text that removes an error.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Correction {
+    pub typed: String,
+    pub meant: String,
 }
 
 /// The field or variant names that an error mentions. serde lists aliases among them, which only the value's shape can
@@ -100,6 +110,8 @@ impl ParseError {
             expected: None,
             help: None,
             in_data: None,
+            correction: None,
+            is_omission: false,
             mention: None,
         }))
     }
@@ -124,6 +136,12 @@ impl ParseError {
     pub(crate) fn help(mut self, help: impl Into<String>) -> ParseError {
         self.0.help = Some(help.into());
         self
+    }
+
+    /// Suggests `meant` in place of `typed`.
+    pub(crate) fn correcting(mut self, typed: &str, meant: &str) -> ParseError {
+        self.0.correction = Some(Correction { typed: typed.into(), meant: meant.into() });
+        self.help(format!("did you mean `{meant}`?"))
     }
 
     /// Sets the help text unless it is already set.
@@ -188,7 +206,7 @@ impl ParseError {
         if let Found::Name(name) = &found
             && let Some(near) = nearest(name, words).or_else(|| longer(name))
         {
-            self = self.help(format!("did you mean {}?", standard(near)));
+            self = self.correcting(name, shape.member(near).map_or(near, |member| member.name));
         }
         self.mentioning(Mention::Choices { valid: valid.iter().map(ToString::to_string).collect(), found })
     }
@@ -331,7 +349,10 @@ impl Error for ParseError {
         ParseError::unknown("field", field, expected)
     }
     fn missing_field(field: &'static str) -> ParseError {
-        ParseError::new(format!("missing field `{field}`")).help(format!("add `{field}: …`"))
+        let mut problem =
+            ParseError::new(format!("missing field `{field}`")).help(format!("add `{field}: …`"));
+        problem.0.is_omission = true;
+        problem
     }
     fn duplicate_field(field: &'static str) -> ParseError {
         ParseError::new(format!("field `{field}` is given twice"))

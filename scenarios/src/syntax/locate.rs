@@ -18,8 +18,8 @@ pub(crate) fn problem(document: &Document, path: &str, message: &str, names: &[S
     }
     // Suggest a correction only if the quoted name is unknown.
     let unknown_name = quoted.filter(|name| names.iter().all(|known| known != name));
-    match unknown_name.and_then(|name| nearest(name, names.iter().map(String::as_str))) {
-        Some(near) => problem.help(format!("did you mean \"{near}\"?")),
+    match unknown_name.and_then(|name| Some((name, nearest(name, names.iter().map(String::as_str))?))) {
+        Some((name, near)) => problem.correcting(name, near).help(format!("did you mean \"{near}\"?")),
         None => problem,
     }
 }

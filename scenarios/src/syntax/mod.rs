@@ -29,19 +29,22 @@ mod tree;
 pub(crate) mod variants;
 pub mod write;
 
+pub use aliases::letters;
 pub(crate) use aliases::without_aliases;
 pub use de::{raise, read_at, read_by, read_variant, tree_of, variant_name};
 pub use diagnostic::Diagnostic;
-pub use error::{ParseError, kind_of, lowercase_words, nearest};
+pub use error::{Correction, ParseError, kind_of, lowercase_words, nearest};
 pub(crate) use notation::is_data;
 pub(crate) use outline::Item;
 pub use path::{Step, keyed, path_steps};
+pub(crate) use path::{path_text, steps_of};
 pub(crate) use print::brief;
 pub use tree::{Kind, Name, Node, Source, SourceSpan};
 pub(crate) use variants::variants;
 
 use std::borrow::Cow;
 
+use diagnostic::OVERRIDE;
 use serde::de::DeserializeOwned;
 use sim_core::types::describe::Shape;
 
@@ -79,7 +82,7 @@ impl Document {
         shape: Shape,
         overrides: &[String],
     ) -> Result<Document, Box<Diagnostic>> {
-        Document::parse_labeled(text, origin, shape, overrides.iter().map(|line| ("--set", line.as_str())))
+        Document::parse_labeled(text, origin, shape, overrides.iter().map(|line| (OVERRIDE, line.as_str())))
     }
 
     /// Like `parse`, but each override comes with a label that names its source in error messages.
@@ -103,7 +106,7 @@ impl Document {
     /// Applies one more `path=value` override.
     pub(crate) fn apply(&mut self, line: &str) -> Result<(), Box<Diagnostic>> {
         self.standardize_edits()?;
-        self.apply_labeled("--set", line)
+        self.apply_labeled(OVERRIDE, line)
     }
 
     /// Applies an override below each of `paths`, for which its text before the offset `from` stands.
@@ -114,7 +117,7 @@ impl Document {
         from: usize,
     ) -> Result<(), Box<Diagnostic>> {
         self.standardize_edits()?;
-        self.sources.push(Source { label: "--set".into(), text: line.into() });
+        self.sources.push(Source { label: OVERRIDE.into(), text: line.into() });
         let source = self.last_override().source;
         let apply =
             |path: &Vec<Step>| overrides::apply_below(&mut self.root, self.shape, (path, from), line, source);
@@ -127,11 +130,26 @@ impl Document {
         line: &str,
         problem: impl FnOnce(SourceSpan) -> ParseError,
     ) -> Box<Diagnostic> {
-        self.sources.push(Source { label: "--set".into(), text: line.into() });
+        self.sources.push(Source { label: OVERRIDE.into(), text: line.into() });
         self.report(problem(self.last_override()))
     }
 
-    fn standardize_edits(&mut self) -> Result<(), Box<Diagnostic>> {
+    /// Parses the value of an override, without applying it.
+    pub(crate) fn value_of(&mut self, line: &str) -> Result<Node, Box<Diagnostic>> {
+        self.sources.push(Source { label: OVERRIDE.into(), text: line.into() });
+        let start = line.find('=').map_or(line.len(), |equals| equals + 1);
+        overrides::value(line, self.last_override().source, start).map_err(|problem| self.report(problem))
+    }
+
+    /// Returns a value whose shape the file's type does not tell, as it is in a field with that shape.
+    pub(crate) fn shaped(&self, node: Node, shape: Shape) -> Result<Node, ParseError> {
+        let Source { label, text } = &self.sources[0];
+        let mut node = if is_data(text, label) { data::read::value(node, shape)? } else { node };
+        aliases::standardize_tree(&mut node, shape)?;
+        Ok(node)
+    }
+
+    pub(crate) fn standardize_edits(&mut self) -> Result<(), Box<Diagnostic>> {
         if self.is_edited {
             aliases::standardize_tree(&mut self.root, self.shape).map_err(|problem| self.report(problem))?;
             self.is_edited = false;
@@ -224,17 +242,22 @@ impl Document {
     /// Builds a diagnostic for the field at `path`, or for its nearest ancestor in the text. `names` supplies "did you
     /// mean" suggestions.
     pub fn error_at(&self, path: &str, message: &str, names: &[String]) -> Box<Diagnostic> {
-        self.report(locate::problem(self, path, message, names))
+        let diagnostic = self.report(locate::problem(self, path, message, names));
+        Box::new(Diagnostic { is_local: false, ..*diagnostic })
     }
 
-    /// Rejects a top-level field that the document's shape lacks, for a document that is read in parts.
-    pub(crate) fn reject_unknown_fields(&self) -> Result<(), Box<Diagnostic>> {
+    /// Rejects a top-level field that the document's shape lacks, for a document that is read in parts. `others` are
+    /// further names to offer.
+    pub(crate) fn reject_unknown_fields(
+        &self,
+        others: &dyn Fn() -> Vec<&'static str>,
+    ) -> Result<(), Box<Diagnostic>> {
         let Kind::Record(_, fields) = &self.root.kind else { return Ok(()) };
         let members = self.shape.members();
         let is_known = |name: &Name| members.iter().any(|member| member.name == name.text);
         let Some((name, _)) = fields.iter().find(|(name, _)| !is_known(name)) else { return Ok(()) };
-        let known: Vec<&str> =
-            members.iter().flat_map(|own| own.aliases.iter().copied().chain([own.name])).collect();
+        let own = members.iter().flat_map(|own| own.aliases.iter().copied().chain([own.name]));
+        let known: Vec<&str> = own.chain(others()).collect();
         let problem = ParseError::unknown("field", &name.text, &known).at(name.span).within(&name.text);
         Err(Diagnostic::new(problem.with_standard_names(self.shape), &self.sources))
     }

@@ -90,7 +90,7 @@ fn is_json(value: &str) -> bool {
 }
 
 /// Parses an override's value as RON, falling back to an unquoted string (`raft/healthy`).
-fn value(line: &str, source: u32, start: usize) -> Result<Node, ParseError> {
+pub(super) fn value(line: &str, source: u32, start: usize) -> Result<Node, ParseError> {
     let text = line[start..].trim();
     let plain = !text.is_empty() && !text.contains(['(', ')', '[', ']', '{', '}', '"', ',', '\'']);
     match parse::value_from(line, source, start) {
@@ -245,7 +245,7 @@ fn misnamed(
     refuse: &dyn Fn(String) -> ParseError,
 ) -> Option<ParseError> {
     let near = nearest(name, fields.iter().map(|(field, _)| field.text.as_str()))?;
-    Some(refuse(format!("there is no `{name}` here")).help(format!("did you mean `{near}`?")))
+    Some(refuse(format!("there is no `{name}` here")).correcting(name, near))
 }
 
 /// Applies the rest of the path inside a variant. If the path ends here, replaces the variant's content.

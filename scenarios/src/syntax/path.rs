@@ -73,6 +73,20 @@ pub fn path_steps(text: &str) -> Vec<String> {
     parse(text).map_or_else(|_| vec![text.to_string()], |all| all.iter().map(Segment::to_string).collect())
 }
 
+/// Returns the steps of a path that Squall has written.
+pub(crate) fn steps_of(text: &str) -> Vec<Step> {
+    parse(text).expect("a valid path").into_iter().map(|segment| segment.step).collect()
+}
+
+/// Writes a path as overrides do.
+pub(crate) fn path_text(steps: &[Step]) -> String {
+    steps.iter().fold(String::new(), |path, step| match step {
+        Step::Name(name) if path.is_empty() => name.clone(),
+        Step::Name(name) => keyed(&path, name),
+        Step::Index(index) => format!("{path}[{index}]"),
+    })
+}
+
 /// Appends a map's key to a path, in brackets unless the key is a plain word.
 pub fn keyed(path: &str, key: &str) -> String {
     let plain = !key.is_empty() && key.chars().all(|c| c.is_ascii_alphanumeric() || "_-/".contains(c));

@@ -39,9 +39,8 @@ pub(super) fn translate(node: &Node, field: &Member) -> Option<Kind> {
     }
 }
 
-/// Gives a bare number the product's `unit`, and reads `m` as minutes.
-fn duration(text: &str, unit: &str) -> Option<Kind> {
-    let (number, unit) = text.strip_suffix('m').map_or((text, unit), |number| (number, "min"));
+/// Gives a bare number the product's `unit`.
+fn duration(number: &str, unit: &str) -> Option<Kind> {
     let text = format!("{number}{unit}");
     let is_bare = number.ends_with(|last: char| last.is_ascii_digit());
     (is_bare && text.parse::<SimDuration>().is_ok()).then_some(Kind::Text(text))

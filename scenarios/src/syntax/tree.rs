@@ -86,7 +86,7 @@ impl Node {
     }
 
     /// Returns the text of a value that has no parts.
-    pub(super) fn scalar(&self) -> Option<&str> {
+    pub(crate) fn scalar(&self) -> Option<&str> {
         match &self.kind {
             Kind::Text(text) | Kind::Word(text) | Kind::Number(text) | Kind::Quantity(text) => Some(text),
             _ => None,

@@ -24,7 +24,7 @@ pub(crate) fn children(node: &Node) -> Box<dyn Iterator<Item = &Node> + '_> {
     }
 }
 
-pub(super) fn children_mut(node: &mut Node) -> Box<dyn Iterator<Item = &mut Node> + '_> {
+pub(crate) fn children_mut(node: &mut Node) -> Box<dyn Iterator<Item = &mut Node> + '_> {
     match &mut node.kind {
         Kind::List(items) | Kind::Tuple(_, items) => Box::new(items.iter_mut()),
         Kind::Record(_, fields) => Box::new(fields.iter_mut().map(|(_, value)| value)),
@@ -119,7 +119,7 @@ fn labelled(node: &Node) -> Vec<(String, &Node)> {
     }
 }
 
-pub(super) fn on_one_line(node: &Node) -> String {
+pub(crate) fn on_one_line(node: &Node) -> String {
     let inside = || {
         let parts = labelled(node).into_iter().map(|(label, value)| label + &on_one_line(value));
         parts.collect::<Vec<_>>().join(", ")

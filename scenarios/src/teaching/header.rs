@@ -4,7 +4,7 @@ use serde::Serialize;
 use sim_core::SimDuration;
 use sim_core::observers::recording::NODES_MAX;
 
-use crate::catalog::short_names;
+use crate::catalog::typed_overrides;
 use crate::format::header_comment::{Action, Header, Suggestion};
 use crate::format::library;
 use crate::format::schema::teaching::Teaching;
@@ -90,7 +90,7 @@ fn with_full_paths(loaded: &ValidScenario, lines: &[String]) -> Option<Vec<Strin
         return None;
     }
     let written = ValidScenario::embedded(&loaded.name, &loaded.text, &[]).ok()?;
-    Some(short_names::expand(written, lines).ok()?.overrides)
+    Some(typed_overrides::expand(written, lines).ok()?.overrides)
 }
 
 /// The debugger shows all that `squall replay` prints.

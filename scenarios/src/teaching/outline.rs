@@ -2,7 +2,6 @@
 
 use serde::Serialize;
 
-use crate::format::schema::FILE_SHAPE;
 use crate::format::schema::load::has_entry_points;
 use crate::format::short_forms;
 use crate::format::validated::ValidScenario;
@@ -41,8 +40,8 @@ impl Outline {
         if !has_entry_points(loaded.scenario.model.name()) {
             return None;
         }
-        let mut document = Document::parse(&loaded.text, &loaded.name, FILE_SHAPE, &[]).ok()?;
-        short_forms::add_implied(&mut document);
+        let mut document = short_forms::parse(&loaded.text, &loaded.name).ok()?;
+        short_forms::add_implied(&mut document).ok()?;
         let overrides = loaded.overrides.iter().filter_map(|line| apply(&mut document, line)).collect();
         Some(Outline { model: document.locate(MODEL)?.item(), overrides })
     }

@@ -301,7 +301,9 @@ impl Fault {
     }
 
     /// Returns true if the fault needs at least one target to have any effect.
-    pub(crate) fn needs_targets(&self) -> bool {
+    #[must_use]
+    #[doc(hidden)]
+    pub fn needs_targets(&self) -> bool {
         let whole = [PartitionShape::Halves, PartitionShape::MajoritiesRing, PartitionShape::Minority];
         !matches!(self, Fault::Partition { shape, .. } if whole.contains(shape) || matches!(shape, PartitionShape::Groups(_)))
     }

@@ -46,6 +46,8 @@ pub enum Target {
     Clients,
     /// One random node from these groups of the cluster.
     OneOf(Vec<String>),
+    /// This many random nodes of a role, a group or a zone, as in `Among(2, Role("follower"))`.
+    Among(u32, Box<Target>),
 }
 
 /// The node, zone and group names of a cluster, used to validate and resolve fault targets.
@@ -106,6 +108,19 @@ fn in_zone(location: &str, zone: &str) -> bool {
 }
 
 impl Target {
+    /// Returns the target from which `Among` chooses, or else this one.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn pool(&self) -> &Target {
+        if let Target::Among(_, pool) = self { pool } else { self }
+    }
+
+    /// Like [`Target::pool`], for a change.
+    #[doc(hidden)]
+    pub fn pool_mut(&mut self) -> &mut Target {
+        if let Target::Among(_, pool) = self { pool } else { self }
+    }
+
     /// Checks that the target's names and counts fit the cluster.
     ///
     /// # Errors
@@ -139,6 +154,24 @@ impl Target {
             Target::Group(group) if !names.groups.contains(group) => {
                 Err(ConfigError::new("", unknown_name_error("group", group, &names.groups)))
             }
+            Target::Among(wanted, pool) => {
+                pool.validate(names)?;
+                let most = match &**pool {
+                    Target::Role(_) => count,
+                    Target::Group(group) => names.groups.iter().filter(|own| *own == group).count(),
+                    Target::Zone(zone) => names.places.iter().filter(|own| in_zone(own, zone)).count(),
+                    _ => {
+                        return Err(ConfigError::new(
+                            "",
+                            "`Among` chooses from a `Role`, a `Group` or a `Zone`",
+                        ));
+                    }
+                };
+                if (1..=most).contains(&(*wanted as usize)) {
+                    return Ok(());
+                }
+                Err(ConfigError::new("", format!("expected 1 to {most} of these nodes, found {wanted}")))
+            }
             _ => Ok(()),
         }
     }
@@ -164,7 +197,7 @@ impl Target {
             all.sort_unstable();
             all
         };
-        match self {
+        let mut found = match self.pool() {
             Target::One => at_random(1, rng),
             Target::Some(count) => at_random(*count, rng),
             Target::Minority => at_random(count().saturating_sub(1) / 2, rng),
@@ -207,7 +240,14 @@ impl Target {
                 all_nodes().nth((turn % u64::from(count().max(1))) as usize).into_iter().collect()
             }
             Target::Clients => (0..names.clients).map(Peer::client).collect(),
+            Target::Among(..) => unreachable!("validation refuses a nested `Among`"),
+        };
+        if let Target::Among(count, _) = self {
+            rng.shuffle(&mut found);
+            found.truncate(*count as usize);
+            found.sort_unstable();
         }
+        found
     }
 }
 

@@ -38,7 +38,7 @@ impl Vocabulary {
             .events()
             .iter()
             .try_for_each(|event| self.check_condition(&format!("{path}.when"), event))?;
-        if let Target::Role(name) | Target::NotRole(name) = &line.target {
+        if let Target::Role(name) | Target::NotRole(name) = line.target.pool() {
             let role = self.split_role(name).map_or(name.as_str(), |(_, role)| role);
             self.check_role(&format!("{path}.target"), role)?;
         }

@@ -216,8 +216,8 @@ impl fmt::Display for SimDuration {
 impl std::str::FromStr for SimDuration {
     type Err = String;
 
-    /// Parses a decimal number with a unit (`ns us ms s min h d`), or a bare `0`. Parts with falling units add up, as in
-    /// `1m30s`. Alone, `30m` is an error, because it may be a mistyped `30ms`.
+    /// Parses a decimal number with a unit (`ns us ms s min h d`, or `m` for minutes), or a bare `0`. Parts with falling
+    /// units add up, as in `1m30s`.
     ///
     /// # Errors
     /// Returns a message that describes the expected format.
@@ -233,9 +233,8 @@ impl std::str::FromStr for SimDuration {
         loop {
             let (number, tail) = rest.split_at(rest.find(|c| !is_numeric(c)).unwrap_or(rest.len()));
             let (unit, tail) = tail.split_at(tail.find(is_numeric).unwrap_or(tail.len()));
-            let is_alone = rest.len() == text.len() && tail.is_empty();
             let known = UNITS.iter().find(|(name, size)| *name == unit.trim() && *size < last_size);
-            let Some(&(_, size)) = known.filter(|(name, _)| !(is_alone && *name == "m")) else {
+            let Some(&(_, size)) = known else {
                 return Err(format!(
                     "expected a length of time such as \"150ms\" (units: ns us ms s min h d), found \"{text}\""
                 ));
@@ -306,7 +305,6 @@ mod tests {
             "NaNs",
             "infs",
             "99999999999d",
-            "30m",
             "1m30",
             "1s1s",
             "5s1m",

@@ -71,7 +71,7 @@ impl<'de> Deserialize<'de> for Ratio {
     }
 }
 
-/// A positive rate, stored as events per second. Written as `50/s` or `3/min`.
+/// A positive rate, stored as events per second. Written as `50/s` or `3/min`. A bare number is per second.
 #[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]
 pub struct Rate(f64);
 
@@ -98,7 +98,7 @@ impl FromStr for Rate {
     type Err = String;
     fn from_str(text: &str) -> Result<Rate, String> {
         let wrong = || format!("expected a rate such as \"50/s\" (units: /s /min /h), found \"{text}\"");
-        let (number, unit) = text.split_once('/').ok_or_else(wrong)?;
+        let (number, unit) = text.split_once('/').unwrap_or((text, "s"));
         let seconds = match unit.trim() {
             "ms" => 1e-3,
             "s" | "sec" | "second" => 1.0,

@@ -167,7 +167,7 @@ fn plan_command(name: &str, words: &[String]) -> Result<CommandPlan, CliError> {
     match &command {
         Command::Explore(args) => {
             let (scenario, seeds) = (&args.scenario.scenario, args.seeds.from..args.seeds.until);
-            let loaded = scenarios::resolve::load(scenario, &args.scenario.set)?;
+            let loaded = scenarios::resolve::load(scenario, &args.scenario.overrides.set)?;
             planned.runs = Some(seeds.end - seeds.start);
             planned.scenarios.push(loaded.hash.clone());
             planned.manifest = Some(Manifest::of_exploration(scenario, &loaded, seeds, SeedShard::WHOLE));
@@ -180,7 +180,7 @@ fn plan_command(name: &str, words: &[String]) -> Result<CommandPlan, CliError> {
         Command::Hunt(args) => {
             planned
                 .scenarios
-                .push(scenarios::resolve::load(&args.scenario.scenario, &args.scenario.set)?.hash);
+                .push(scenarios::resolve::load(&args.scenario.scenario, &args.scenario.overrides.set)?.hash);
         }
         _ => {}
     }

@@ -20,8 +20,9 @@ use scenarios::campaigns::seeds::SeedShard;
 use studies::compare::judged::Judged;
 use studies::compare::study::{Findings, Request, Study};
 use studies::document::to_json;
+use studies::options::metric_names::Completion;
 
-use crate::cli::arguments::{Detail, LimitArgs};
+use crate::cli::arguments::{Detail, OverrideArgs};
 use crate::cli::error::{CliError, cli_error};
 use crate::cli::signals::{self, on_ctrl_c, quietly};
 use crate::cli::study_options::CompareOptions;
@@ -39,12 +40,9 @@ pub struct CompareArgs {
     /// compared with the variants that its header comment suggests
     #[arg(value_name = "SCENARIO", required = true, value_hint = ValueHint::FilePath, add = crate::cli::complete::comparisons())]
     pub scenarios: Vec<String>,
-    /// Override a field in every candidate, as in cluster.nodes=7, or those in @FILE; repeatable
-    #[arg(long = "set", value_name = "PATH=VALUE", add = crate::cli::complete::fields())]
-    pub set: Vec<String>,
-    /// Resource limits for each run.
+    /// The changes.
     #[command(flatten)]
-    pub limits: LimitArgs,
+    pub overrides: OverrideArgs,
     /// The question.
     #[command(flatten)]
     pub options: CompareOptions,
@@ -73,7 +71,7 @@ pub struct CompareArgs {
 
 /// Runs `squall compare`.
 pub fn compare(args: &CompareArgs) -> Result<ExitCode, CliError> {
-    let study = study(args)?;
+    let study = study(args, &notes::completion)?;
     let plan = &study.plan;
     let folder = folder::open(args.out.as_deref(), Contents::of_study("compare.json", args.shard.is_some()))?;
     folder::check_slides(args.out.as_deref(), args.slides)?;
@@ -128,10 +126,10 @@ pub fn compare(args: &CompareArgs) -> Result<ExitCode, CliError> {
     Ok(exit_code(&findings))
 }
 
-fn study(args: &CompareArgs) -> Result<Study, CliError> {
-    let request = args.options.request(args.scenarios.clone(), args.set.clone())?;
+pub(super) fn study(args: &CompareArgs, on_completion: &dyn Fn(Completion<'_>)) -> Result<Study, CliError> {
+    let request = args.options.request(args.scenarios.clone(), args.overrides.set.clone())?;
     let request = Request { shard: args.shard, is_for_review: args.markdown.is_some(), ..request };
-    Ok(Study::new(request, &notes::completion)?)
+    Ok(Study::new(request, on_completion)?)
 }
 
 /// Checks the files of `--junit` and `--markdown`.
@@ -161,7 +159,7 @@ pub fn exit_code(findings: &Findings) -> ExitCode {
 /// Returns the total number of runs (`None` with `--precision`, which adds runs as needed) and the candidates' scenario
 /// hashes.
 pub fn planned(args: &CompareArgs) -> Result<(Option<u64>, Vec<String>), CliError> {
-    let plan = study(args)?.plan;
+    let plan = study(args, &notes::completion)?.plan;
     let (runs, hashes) = campaign::extent(&plan.candidates, &plan.seeds);
     Ok((plan.precision.is_none().then_some(runs), hashes))
 }

@@ -53,7 +53,7 @@ pub struct ExploreArgs {
 
 /// Runs a scenario with many seeds.
 pub fn explore(args: &ExploreArgs) -> Result<ExitCode, CliError> {
-    let loaded = scenarios::resolve::load(&args.scenario.scenario, &args.scenario.set)?;
+    let loaded = scenarios::resolve::load(&args.scenario.scenario, &args.scenario.overrides.set)?;
     // `check_sample` prints those of programs.
     if loaded.scenario.model.external().is_none() {
         notes::beside_caveats(&loaded, args.json);

@@ -107,7 +107,7 @@ impl HuntArgs {
     fn command_to_keep(&self, loaded: &ValidScenario, found: &Hunt) -> String {
         // The seed of a capsule need not be 1.
         let seed = Some(found.seed).filter(|seed| *seed != 1 || loaded.seed.is_some());
-        let mut words = vec![command("hunt", &self.scenario.scenario, &self.scenario.set, seed)];
+        let mut words = vec![command("hunt", &self.scenario.scenario, &self.scenario.overrides.set, seed)];
         words.push(match self.exhaustive {
             Some(changes) => format!("--exhaustive {changes}{}", if self.first { " --first" } else { "" }),
             None => format!("--runs {}", found.runs),
@@ -141,7 +141,7 @@ impl ValueEnum for StrategyArg {
 
 /// Runs `squall hunt`.
 pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
-    let loaded = scenarios::resolve::load(&args.scenario.scenario, &args.scenario.set)?;
+    let loaded = scenarios::resolve::load(&args.scenario.scenario, &args.scenario.overrides.set)?;
     let seed = args.seed.or(loaded.seed).unwrap_or(1);
     let contents = if args.shard.is_some() { Contents::Shard } else { Contents::Hunt };
     let folder = folder::open(args.out.as_deref(), contents)?;

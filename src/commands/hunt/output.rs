@@ -10,6 +10,7 @@ use indexmap::IndexSet;
 use scenarios::format::build_id::program;
 use scenarios::format::escape::file_argument;
 use scenarios::format::schema::Scenario;
+use scenarios::format::short_forms::FaultLines;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::verdicts::rule::is_optional;
 use serde_json::{Value, json};
@@ -18,6 +19,9 @@ use sim_core::types::number::{counted, number};
 use crate::findings::recheck_note;
 use crate::terminal::phrases;
 use crate::terminal::screen::Screen;
+
+/// Most added faults that the summary names for a failure.
+const FAULTS_SHOWN: usize = 3;
 
 /// Length at which the list of changed settings wraps.
 const WIDTH: usize = 116;
@@ -210,14 +214,17 @@ impl Report<'_> {
         text
     }
 
-    /// Names the kinds of the faults that a failing run has gained, and its first changed settings.
+    /// Names the first faults that a failing run has gained, and its first changed settings.
     fn brief_changes(&self, bug: &Bug, changed: &[Changed]) -> String {
         let mut text = String::new();
         let faults = bug.capsule.loaded.scenario.faults.iter();
         let added = faults.filter(|line| !self.loaded.scenario.faults.contains(line));
-        let kinds: IndexSet<_> = added.map(|line| line.fault.name()).collect();
-        if !kinds.is_empty() {
-            let _ = writeln!(text, "    added to faults: {}", Vec::from_iter(kinds).join(", "));
+        let (lines, added) = (FaultLines::of(&bug.capsule.loaded.scenario), Vec::from_iter(added));
+        for fault in added.iter().take(FAULTS_SHOWN) {
+            let _ = writeln!(text, "    added to faults: {}", lines.text(fault));
+        }
+        if added.len() > FAULTS_SHOWN {
+            let _ = writeln!(text, "    … and {} more", added.len() - FAULTS_SHOWN);
         }
         let added =
             bug.capsule.loaded.scenario.interventions.iter().skip(self.loaded.scenario.interventions.len());

@@ -75,7 +75,7 @@ impl ValidateArgs {
 
 /// Runs `squall validate`. Exits with 1 if a prediction is beyond the tolerance.
 pub fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
-    let (name, overrides) = (&args.scenario.scenario, &args.scenario.set);
+    let (name, overrides) = (&args.scenario.scenario, &args.scenario.overrides.set);
     let loaded = scenarios::resolve::load(name, overrides).inspect(|loaded| print_dropped([loaded]))?;
     let Some(graph) = loaded.scenario.model.settings::<models::services::Service>() else {
         let model = loaded.scenario.model.name();
@@ -98,7 +98,7 @@ pub fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     let input = reading::read(&args.against)?;
     let observation = Observation::of(input, args.sampling.share(), &choice)?;
     let folder = folder::open(args.out.as_deref(), Contents::Study("validate.json"))?;
-    crate::cli::notes::short_names([&loaded]);
+    crate::cli::notes::readings([&loaded]);
     let recorded = observation.load.as_ref().filter(|_| !args.keep_load);
     let is_replaced = |line: &&String| {
         ["load", "clients", "run.duration"].iter().any(|field| line.trim_start().starts_with(field))

@@ -76,7 +76,8 @@ pub fn metastable(args: &MetastableArgs) -> Result<ExitCode, CliError> {
         recovered: args.recovered.clone(),
         tolerance: Some(args.tolerance.get()),
     };
-    let setup = Setup::new(&args.scenario.scenario, &args.scenario.set, wanted, args.seeds.range())?;
+    let setup =
+        Setup::new(&args.scenario.scenario, &args.scenario.overrides.set, wanted, args.seeds.range())?;
     if let Some(code) = determinism_guard::check_sample(
         [&scenarios::resolve::load(&setup.scenario, &setup.overrides)?],
         args.seeds.from,

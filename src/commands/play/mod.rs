@@ -77,12 +77,12 @@ pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
         return Ok(ExitCode::SUCCESS);
     }
     let is_course = args.scenario.scenario == course::SCENARIO
-        && args.scenario.set.is_empty()
+        && args.scenario.overrides.set.is_empty()
         && args.seed.is_none()
         && args.at.is_none()
         && args.from.is_none();
-    let loaded = scenarios::resolve::load(&args.scenario.scenario, &args.scenario.set)?;
-    crate::cli::notes::short_names([&loaded]);
+    let loaded = scenarios::resolve::load(&args.scenario.scenario, &args.scenario.overrides.set)?;
+    crate::cli::notes::readings([&loaded]);
     loaded.notes.iter().for_each(|note| say!("squall: {note}"));
     let seed = args.seed.unwrap_or_else(|| loaded.seed());
     say!("squall: {} with seed {seed}", loaded.name);
@@ -113,7 +113,7 @@ pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
     }
     // The page applies a link itself, so that it lists the link's changes and can undo them.
     match Link::of_argument(&args.scenario.scenario) {
-        Some(mut link) if args.scenario.set.is_empty() && args.seed.is_none() => {
+        Some(mut link) if args.scenario.overrides.set.is_empty() && args.seed.is_none() => {
             let written = ValidScenario::stored(&loaded.name, &loaded.text, &[])?;
             link.moment = at(args);
             serve_run(args, &written, seed, &link.fragment())

@@ -22,7 +22,7 @@ use scenarios::runner::verdicts::doubts::NEARBY;
 use scenarios::traces::causal_history::past;
 use sim_core::{SimDuration, Time};
 
-use crate::cli::arguments::LimitArgs;
+use crate::cli::arguments::OverrideArgs;
 use crate::cli::error::{CliError, cli_error, file_error};
 use crate::cli::saved_failure;
 use crate::cli::signals::on_ctrl_c;
@@ -38,12 +38,9 @@ pub struct ReplayArgs {
     /// differences
     #[arg(value_name = "SCENARIO|CAPSULE|DIR", value_hint = ValueHint::FilePath)]
     pub scenario: String,
-    /// Override a field, as in cluster.nodes=7; repeatable
-    #[arg(long = "set", value_name = "PATH=VALUE", add = crate::cli::complete::fields())]
-    pub set: Vec<String>,
-    /// Resource limits for the run.
+    /// The changes.
     #[command(flatten)]
-    pub limits: LimitArgs,
+    pub overrides: OverrideArgs,
     /// Seed [default: the capsule's or the scenario's, else 1]
     #[arg(long, value_name = "N")]
     pub seed: Option<u64>,
@@ -76,8 +73,8 @@ pub fn replay(args: &ReplayArgs) -> Result<ExitCode, CliError> {
     if let Some(dir) = dir.filter(|_| !is_run && !is_one) {
         return verify_folder(args, dir).map(ExitCode::from);
     }
-    let asks_for_run = is_run && (!has_campaign || args.set.is_empty());
-    let stored = dir.filter(|_| asks_for_run).map(|dir| stored_run(dir, &args.set)).transpose()?;
+    let asks_for_run = is_run && (!has_campaign || args.overrides.set.is_empty());
+    let stored = dir.filter(|_| asks_for_run).map(|dir| stored_run(dir, &args.overrides.set)).transpose()?;
     // A folder can hold both a single run and a campaign (the many runs of a command such as `explore`). If `--seed` is
     // not the single run's seed, replay from the campaign.
     let is_kept = |own: &Capsule| !has_campaign || args.seed.is_none_or(|seed| seed == own.seed);
@@ -85,14 +82,16 @@ pub fn replay(args: &ReplayArgs) -> Result<ExitCode, CliError> {
     let is_run = stored.is_some();
     let capsule = match (stored, dir, args.seed) {
         (Some(stored), ..) => stored,
-        (None, Some(dir), Some(seed)) => bugs::verify::capsule(&Folder::to_read(dir), seed, &args.set)?,
+        (None, Some(dir), Some(seed)) => {
+            bugs::verify::capsule(&Folder::to_read(dir), seed, &args.overrides.set)?
+        }
         (None, Some(dir), None) => {
             return Err(cli_error(format!(
                 "{}: this directory contains many runs; choose one with --seed N",
                 dir.display()
             )));
         }
-        (None, None, _) => open(&args.scenario, &args.set)?,
+        (None, None, _) => open(&args.scenario, &args.overrides.set)?,
     };
     let seed = args.seed.unwrap_or(capsule.seed);
     say!("squall: {} with seed {seed}", capsule.loaded.name);
@@ -231,7 +230,7 @@ fn stored_run(dir: &Path, set: &[String]) -> Result<Capsule, CliError> {
 
 /// Reruns all runs of a campaign folder and compares them with the stored results. Returns the exit code.
 fn verify_folder(args: &ReplayArgs, dir: &Path) -> Result<u8, CliError> {
-    if !args.set.is_empty() {
+    if !args.overrides.set.is_empty() {
         return Err(cli_error("--set requires --seed: together they select one run of the directory"));
     }
     let (meter, stopping) = (ProgressMeter::new("runs"), on_ctrl_c()?);
@@ -296,7 +295,7 @@ fn open(scenario: &str, set: &[String]) -> Result<Capsule, CliError> {
         return Ok(Capsule::parse(&text, scenario)?);
     }
     let loaded = scenarios::resolve::load(scenario, set)?;
-    crate::cli::notes::short_names([&loaded]);
+    crate::cli::notes::readings([&loaded]);
     Ok(Capsule { seed: loaded.seed(), loaded, fingerprint: None, check: None, build: None })
 }
 

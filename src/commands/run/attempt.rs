@@ -40,7 +40,7 @@ pub struct Grade {
 
 /// Loads the run that `args` describe, and the attempt that it is if there is a puzzle.
 pub fn load(args: &RunArgs) -> Result<(ValidScenario, Option<Attempt>), CliError> {
-    let (name, set) = (&args.scenario.scenario, &args.scenario.set);
+    let (name, set) = (&args.scenario.scenario, &args.scenario.overrides.set);
     if let Some(puzzle) = &args.puzzle {
         let referee = required_referee(puzzle)?;
         let link = Link::parse(name).ok_or_else(|| {

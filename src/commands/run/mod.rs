@@ -60,8 +60,8 @@ pub struct RunArgs {
     /// Print one JSON document
     #[arg(long)]
     pub json: bool,
-    /// Print all metrics, and all changes that the scenario suggests
-    #[arg(long, visible_alias = "all")]
+    /// Print everything, instead of one screen: all checks, tables, metrics and marks
+    #[arg(long = "all", alias = "metrics")]
     pub metrics: bool,
     /// Run twice and compare the runs event by event
     #[arg(long)]
@@ -75,7 +75,7 @@ pub struct RunArgs {
 /// Runs a scenario once.
 pub fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     let (loaded, attempt) = attempt::load(args)?;
-    notes::short_names([&loaded]);
+    notes::readings([&loaded]);
     notes::beside_caveats(&loaded, args.json);
     let seed = args.seed.unwrap_or_else(|| loaded.seed());
     say!("squall: {} with seed {seed}", loaded.name);

@@ -59,7 +59,7 @@ pub struct ShrinkArgs {
 /// Runs `squall shrink`.
 pub fn run(args: &ShrinkArgs) -> Result<ExitCode, CliError> {
     let started = now();
-    let loaded = scenarios::resolve::load(&args.scenario.scenario, &args.scenario.set)?;
+    let loaded = scenarios::resolve::load(&args.scenario.scenario, &args.scenario.overrides.set)?;
     if args.test && loaded.scenario.model.external().is_some() {
         return Err(cli_error(
             "--test is for models in Rust; save the run with -o FILE, and replay that in your tests",

@@ -11,6 +11,7 @@ use scenarios::campaigns::folder::Folder;
 use scenarios::campaigns::log::WORLDS;
 use scenarios::campaigns::seeds::SeedShard;
 use studies::document::to_json;
+use studies::options::metric_names::Completion;
 use studies::sweep::Findings;
 use studies::sweep::study::{Request, Study};
 
@@ -27,7 +28,6 @@ use crate::terminal::progress::ProgressMeter;
 
 /// Options of `sweep`.
 #[derive(Debug, Args)]
-#[command(after_long_help = include_str!("examples.txt"))]
 pub struct SweepArgs {
     /// The scenario to run.
     #[command(flatten)]
@@ -51,7 +51,7 @@ pub struct SweepArgs {
 
 /// Runs `squall sweep`.
 pub fn sweep(args: &SweepArgs) -> Result<ExitCode, CliError> {
-    let study = study(args)?;
+    let study = study(args, &notes::completion)?;
     let plan = &study.plan;
     let folder = folder::open(args.out.as_deref(), Contents::of_study("sweep.json", args.shard.is_some()))?;
     if let Some(code) =
@@ -85,9 +85,9 @@ pub fn sweep(args: &SweepArgs) -> Result<ExitCode, CliError> {
     Ok(exit_code(&findings))
 }
 
-fn study(args: &SweepArgs) -> Result<Study, CliError> {
-    let request = args.options.request(args.scenario.scenario.clone(), args.scenario.set.clone());
-    Ok(Study::new(Request { shard: args.shard, ..request }, &notes::completion)?)
+pub(super) fn study(args: &SweepArgs, on_completion: &dyn Fn(Completion<'_>)) -> Result<Study, CliError> {
+    let request = args.options.request(args.scenario.scenario.clone(), args.scenario.overrides.set.clone());
+    Ok(Study::new(Request { shard: args.shard, ..request }, on_completion)?)
 }
 
 /// Returns the exit code: 3 if a run panicked, and 1 if runs are missing or the findings are not as expected.
@@ -103,7 +103,7 @@ pub fn exit_code(findings: &Findings) -> ExitCode {
 
 /// Returns the sweep's total number of runs and the scenario hash of each point.
 pub fn planned(args: &SweepArgs) -> Result<(u64, Vec<String>), CliError> {
-    let plan = study(args)?.plan;
+    let plan = study(args, &notes::completion)?.plan;
     Ok(campaign::extent(&plan.candidates, &plan.seeds))
 }
 

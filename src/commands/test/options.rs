@@ -7,7 +7,7 @@ use programs::topology::BroadcastTopology;
 use programs::workload::MaelstromWorkload;
 use sim_core::{Ratio, SimDuration};
 
-use crate::cli::arguments::{self, LimitArgs, Seeds, one_of};
+use crate::cli::arguments::{self, OverrideArgs, Seeds, one_of};
 
 /// Maximum of a time in seconds, a latency in milliseconds and a rate.
 const AMOUNT_MAX: f64 = 1e6;
@@ -80,11 +80,9 @@ pub struct TestOptions {
     /// Run this many seeds, starting at 1, or a range A..B that excludes B
     #[arg(long, visible_alias = "test-count", value_name = "N|A..B", value_parser = arguments::seeds)]
     pub seeds: Option<Seeds>,
-    /// Override a field of the scenario, as in model.Program.cpus=4; repeatable
-    #[arg(long = "set", value_name = "PATH=VALUE")]
-    pub set: Vec<String>,
+    /// The changes.
     #[command(flatten)]
-    pub limits: LimitArgs,
+    pub overrides: OverrideArgs,
     #[command(flatten)]
     _ignored: Ignored,
     /// Arguments of the program; put -- before one that begins with a hyphen

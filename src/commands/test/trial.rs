@@ -18,6 +18,7 @@ use scenarios::campaigns::seeds::{SeedShard, Seeds};
 use scenarios::format::capsule::Capsule;
 use scenarios::format::schema::Scenario;
 use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::with_typed;
 use scenarios::runner::determinism::{self, Nondeterminism};
 use scenarios::runner::replay::command;
 use scenarios::runner::verdicts::CheckResult;
@@ -96,10 +97,10 @@ impl Trial {
     /// Prepares the test that `options` describe.
     pub fn new(options: &TestOptions, bin: &str, additions: &Additions<'_>) -> Result<Trial, String> {
         let scenario = scenario::build(options, bin, additions)?;
-        let mut set = options.set.clone();
-        options.limits.set(&mut set);
-        let loaded = ValidScenario::parse("the test", &scenario.to_brief_text(), &set)
-            .map_err(|error| error.to_string())?;
+        let text = scenario.to_brief_text();
+        let loaded =
+            with_typed(&options.overrides.lines(), &|set| ValidScenario::parse("the test", &text, set))
+                .map_err(|error| error.to_string())?;
         let name = format!("{}-{}.ron", options.workload.name(), &loaded.hash[..8]);
         Ok(Trial { scenario: loaded.scenario, name, seed: options.seed, seeds: options.seeds })
     }

@@ -1,5 +1,7 @@
 //! The metrics in a run's summary: which of them to show, and whether latencies are steady.
 
+use std::collections::BTreeSet;
+
 use checks::metric::declaration::Kind;
 use checks::metric::{is_per_client, kind, resolution};
 use checks::stats::warm_up::{SteadyState, steady_state};
@@ -10,10 +12,24 @@ use sim_core::types::number::{moment, number};
 
 use crate::terminal::{phrases, services, table};
 
-/// Formats the table of metrics, and the line that says whether latency reached a steady state.
-pub fn metrics(loaded: &ValidScenario, outcome: &Outcome, show_all: bool) -> String {
+/// How many metrics a summary shows.
+#[derive(Clone, Copy, PartialEq)]
+pub enum Amount {
+    /// The six most important, and those that the scenario names.
+    Few,
+    Main,
+    All,
+}
+
+/// Formats the table of metrics.
+pub fn metrics(loaded: &ValidScenario, outcome: &Outcome, amount: Amount) -> String {
     let main = MainMetrics::of(loaded);
-    let is_shown = |name: &str| show_all || main.rank(name).is_some();
+    let listed = outcome.metrics.iter().filter(|(name, value)| **value != 0.0 || shows_zero(name, false));
+    let ranks: BTreeSet<usize> = listed.filter_map(|(name, _)| main.rank(name)).collect();
+    let last = ranks.iter().nth(5).filter(|_| amount == Amount::Few);
+    let is_shown = |name: &str| {
+        amount == Amount::All || main.rank(name).is_some_and(|rank| last.is_none_or(|last| rank <= *last))
+    };
     let resolutions: Vec<&str> = outcome
         .metrics
         .keys()
@@ -22,7 +38,7 @@ pub fn metrics(loaded: &ValidScenario, outcome: &Outcome, show_all: bool) -> Str
             is_shown(metric).then_some(name)
         })
         .collect();
-    metric_table(outcome, |name| is_shown(name) || resolutions.contains(&name)) + &steady(outcome)
+    metric_table(outcome, |name| is_shown(name) || resolutions.contains(&name))
 }
 
 /// Formats the metrics that `is_told` selects. If it selects fewer than 3, the first 12 metrics are shown too. A footer
@@ -70,7 +86,7 @@ fn with_bound(value: f64, upper_bound: Option<&f64>) -> String {
 }
 
 /// Formats the steady-state mean latency, or a notice that latency was still drifting at the end of the run.
-fn steady(outcome: &Outcome) -> String {
+pub fn steady(outcome: &Outcome) -> String {
     match steady_state(&outcome.record) {
         Some(SteadyState::Steady { from, mean_ms, half_width_ms }) => {
             let (mean, width) = (number(mean_ms), number(half_width_ms));

@@ -22,37 +22,103 @@ use crate::terminal::table::Column::{Left, Right};
 use crate::terminal::table::Table;
 use crate::terminal::{error_budgets, phrases, services};
 use faults::faults;
-use metrics::metrics;
+use metrics::{Amount, metrics};
+
+/// The height of a screen.
+const LINES_MAX: usize = 40;
 
 /// Options for a run's summary.
 pub struct SummaryOptions {
     /// True if `--check-determinism` ran the scenario twice with identical results.
     pub compared: bool,
-    /// List all metrics instead of only the main ones.
+    /// Show everything, however long it is.
     pub all_metrics: bool,
+}
+
+/// The parts that a summary leaves out, one after the other, until it fits a screen.
+#[derive(Clone, Copy, PartialEq, PartialOrd)]
+enum Cut {
+    Nothing,
+    Marks,
+    LaterFaults,
+    PassedChecks,
+    LesserMetrics,
+    Calls,
+    Story,
+    Hints,
+    LaterMoments,
+}
+
+/// The blocks that are slow to make.
+struct Blocks {
+    moments: (String, Vec<String>),
+    budgets: String,
+    services: [String; 2],
+    steady: String,
 }
 
 /// Formats a run's summary for the terminal.
 pub fn summary(loaded: &ValidScenario, outcome: &Outcome, options: &SummaryOptions) -> String {
+    use Cut::{Calls, Hints, LaterFaults, LaterMoments, LesserMetrics, Marks, Nothing, PassedChecks, Story};
+    let blocks = Blocks {
+        moments: key_moments(outcome),
+        budgets: error_budgets::summary(loaded, outcome),
+        services: services::summary(outcome),
+        steady: metrics::steady(outcome),
+    };
+    let mut text = String::new();
+    for cut in [Nothing, Marks, LaterFaults, PassedChecks, LesserMetrics, Calls, Story, Hints, LaterMoments] {
+        text = screen(loaded, outcome, options, &blocks, cut).to_string();
+        // A program's author needs all that its run tells.
+        if options.all_metrics
+            || loaded.scenario.model.external().is_some()
+            || text.lines().count() <= LINES_MAX
+        {
+            break;
+        }
+    }
+    text
+}
+
+fn screen(
+    loaded: &ValidScenario,
+    outcome: &Outcome,
+    options: &SummaryOptions,
+    blocks: &Blocks,
+    cut: Cut,
+) -> Screen {
     let seed = outcome.record.seed;
     let heading = format!("{} · seed {seed}\n{}", loaded.name, loaded.about());
+    let before = |part: Cut, text: String| if cut < part { text } else { String::new() };
+    let (sentence, moments) = &blocks.moments;
+    let moments = &moments[..moments.len().min(if cut < Cut::LaterMoments { usize::MAX } else { 3 })];
+    let amount = match cut {
+        _ if options.all_metrics => Amount::All,
+        _ if cut < Cut::LesserMetrics => Amount::Main,
+        _ => Amount::Few,
+    };
     let mut screen = Screen {
-        answer: vec![heading.trim_end().into(), key_moments(outcome) + &verdict(loaded, outcome)],
+        answer: vec![
+            heading.trim_end().into(),
+            format!("{sentence}{}{}", moments.concat(), verdict(loaded, outcome, cut)),
+        ],
         evidence: vec![
-            faults(outcome),
-            error_budgets::summary(loaded, outcome),
-            services::summary(outcome),
-            metrics(loaded, outcome, options.all_metrics),
-            marks(loaded, outcome),
+            faults(loaded, outcome, if cut < Cut::LaterFaults { 12 } else { 3 }),
+            blocks.budgets.clone(),
+            blocks.services[0].clone() + &before(Cut::Calls, blocks.services[1].clone()),
+            metrics(loaded, outcome, amount) + &before(Cut::Marks, blocks.steady.clone()),
+            before(Cut::Marks, marks(loaded, outcome)),
         ],
         caveats: outcome.caveat_sentences(&loaded.scenario),
         next: Vec::new(),
     };
     // Skip the hints from the file's header comment if the scenario was modified, because they may not apply.
     if !loaded.changed {
+        let mut header = loaded.opening();
+        header.look_for = before(Cut::Hints, header.look_for);
         screen.evidence.push(hints(
             loaded,
-            &loaded.opening(),
+            &header,
             Some(seed).filter(|seed| *seed != loaded.seed()),
             options.all_metrics,
         ));
@@ -68,13 +134,18 @@ pub fn summary(loaded: &ValidScenario, outcome: &Outcome, options: &SummaryOptio
             screen.suggest_run("why it fails", "diagnose", loaded, seed);
         }
         screen.suggest_run("step by step", "play", loaded, seed);
-        screen.suggest_run("every event", "replay", loaded, seed);
+        if cut == Cut::Nothing {
+            screen.suggest_run("every event", "replay", loaded, seed);
+        }
     }
-    screen.to_string()
+    if cut > Cut::Nothing {
+        screen.suggest("details", "add --all");
+    }
+    screen
 }
 
 /// Formats the verdict, the checks, and the witnesses of those that fail.
-fn verdict(loaded: &ValidScenario, outcome: &Outcome) -> String {
+fn verdict(loaded: &ValidScenario, outcome: &Outcome, cut: Cut) -> String {
     let colour = colour::is_enabled();
     let mut text = String::new();
     let word = verdict_word(outcome.verdict(), colour);
@@ -93,13 +164,19 @@ fn verdict(loaded: &ValidScenario, outcome: &Outcome) -> String {
         writeln!(text, "\nverdict      {word} ({expected})")
     };
     let mut checks = Table::new(2, &[Left(0), Left(7), Left(0)]);
-    for check in &outcome.checks {
+    let (passed, listed): (Vec<_>, Vec<_>) =
+        outcome.checks.iter().partition(|check| cut >= Cut::PassedChecks && check.verdict == Verdict::Pass);
+    for check in listed {
         checks.row([&check.name, &verdict_word(check.verdict.word(), colour), &check.detail]);
     }
     text.push_str(&checks.render());
+    if !passed.is_empty() {
+        let names: Vec<&str> = passed.iter().map(|check| check.name.as_str()).collect();
+        let _ = writeln!(text, "  {}: {}", verdict_word("pass", colour), names.join(", "));
+    }
     for check in &outcome.checks {
         match &check.verdict {
-            Verdict::Fail(witness) => text.push_str(&violation(witness)),
+            Verdict::Fail(witness) if cut < Cut::Story => text.push_str(&violation(witness)),
             // The table has only the first line of a reason.
             Verdict::Unknown(reason) if reason.len() > check.detail.len() && reason.contains('\n') => {
                 let _ = writeln!(text, "\n{}", reason.replace('\n', "\n  "));
@@ -107,7 +184,7 @@ fn verdict(loaded: &ValidScenario, outcome: &Outcome) -> String {
             _ => {}
         }
     }
-    if let Some(keys) = outcome.violated_keys(loaded) {
+    if let Some(keys) = outcome.violated_keys(loaded).filter(|_| cut < Cut::Story) {
         let _ = writeln!(text, "\n{keys}");
     }
     text
@@ -130,8 +207,8 @@ fn marks(loaded: &ValidScenario, outcome: &Outcome) -> String {
     }
 }
 
-/// Formats the run's one-sentence summary and key moments.
-fn key_moments(outcome: &Outcome) -> String {
+/// Formats the run's one-sentence summary, and the line of each key moment.
+fn key_moments(outcome: &Outcome) -> (String, Vec<String>) {
     let finding = |check: &CheckResult| Finding {
         check: check.name.clone(),
         verdict: check.verdict.clone(),
@@ -154,7 +231,8 @@ fn key_moments(outcome: &Outcome) -> String {
     for (at, text) in &rows {
         moments.row([&moment(at.0, outcome.record.ended.0), text]);
     }
-    format!("\n{}\n{}", phrases::wrapped(&story.sentence, ""), moments.render())
+    let lines = moments.render().split_inclusive('\n').map(String::from).collect();
+    (format!("\n{}\n", phrases::wrapped(&story.sentence, "")), lines)
 }
 
 /// Formats the "look for" and "change next" hints from the scenario's header comment.

@@ -37,7 +37,9 @@ use sim_core::{Call, ConfigError, EpochName, Node, NodeGroup, Peer, RoleClass, T
 use crate::interface::capabilities::{Capabilities, Probes, Sizing};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
-use crate::interface::{Cluster, Contents, Knob, Model, NodeCount, NodeState, StateView, Vocabulary};
+use crate::interface::{
+    Cluster, CommonSetting, Contents, Knob, Model, NodeCount, NodeState, StateView, Vocabulary,
+};
 pub use client::ClientLibrary;
 pub use config::{ByzantineBehavior, Liar, Pbft};
 pub use invariants::Invariants;
@@ -81,6 +83,11 @@ impl Model for Pbft {
         probes: Self::probes,
         ..built_in_hooks!(Pbft)
     };
+
+    const SETTINGS: &'static [CommonSetting] = &[
+        CommonSetting::Nodes("replicas"),
+        CommonSetting::FollowsNodes("f", |_, [_, new]| new.saturating_sub(1) / 3),
+    ];
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)

@@ -52,7 +52,7 @@ pub use node::{RaftConfig, RaftNode, Role};
 use crate::consensus::knobs::{majorities, random_timeout};
 use crate::interface::capabilities::{Capabilities, FaultWarnings, Probes, StartUpWait};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
-use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, CommonSetting, Contents, Knob, Model, NodeState, StateView, Vocabulary};
 use message::Timer;
 
 /// Role, mark and message names that Raft servers emit.
@@ -122,6 +122,8 @@ impl Model for Raft {
         start_up_wait: Self::start_up_wait,
         ..built_in_hooks!(Raft)
     };
+
+    const SETTINGS: &'static [CommonSetting] = &[CommonSetting::AtMost("voters", CommonSetting::NODES)];
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)

@@ -20,7 +20,7 @@ use sim_core::{ConfigError, Disk, Node, NodeGroup, Peer, RoleClass, Terminology}
 use crate::interface::capabilities::{Capabilities, ClientRules, Sizing};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::{
-    Cluster, Contents, DiskView, Knob, Model, NodeCount, NodeState, StateView, Vocabulary,
+    Cluster, CommonSetting, Contents, DiskView, Knob, Model, NodeCount, NodeState, StateView, Vocabulary,
 };
 use crate::kit::lease::{GrantConfig, Lock, Rule, Service, Token, decode_lock};
 use crate::kit::wal::peek;
@@ -91,6 +91,8 @@ impl Model for LockService {
         capabilities: Self::capabilities,
         ..built_in_hooks!(LockService)
     };
+
+    const SETTINGS: &'static [CommonSetting] = &[CommonSetting::Nodes("servers")];
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)

@@ -34,7 +34,7 @@ use sim_core::{Call, ConfigError, NodeGroup, Peer, RequestId, Terminology};
 use crate::consensus::raft::{self, RaftConfig};
 use crate::interface::capabilities::{Capabilities, ClientRules, Sizing};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
-use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, CommonSetting, Knob, Model, NodeCount, NodeState, StateView, Vocabulary};
 use config::{GROUPS, SERVICES};
 pub use config::{IdempotencyKeys, KeyWritePoint, Protocol, Publish, ReplyPoint, Transactions};
 pub use coordinator::Coordinator;
@@ -130,6 +130,8 @@ impl Model for Transactions {
         capabilities: Self::capabilities,
         ..built_in_hooks!(Transactions)
     };
+
+    const SETTINGS: &'static [CommonSetting] = &[CommonSetting::NoReplicas];
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)

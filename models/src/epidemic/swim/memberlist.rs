@@ -15,7 +15,7 @@ use crate::epidemic::swim::node::{NodeConfig, SwimNode};
 use crate::interface::capabilities::{Probes, diskless};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
-use crate::interface::{Cluster, Model, NodeState, Replicas, StateView, Vocabulary};
+use crate::interface::{Cluster, CommonSetting, Model, NodeState, Replicas, StateView, Vocabulary};
 
 /// Number of updates that fit into one packet of 1,400 bytes.
 const PIGGYBACK: u32 = 20;
@@ -123,6 +123,9 @@ impl Model for Memberlist {
     const WORDS: Option<Vocabulary> = Swim::WORDS;
     const HOOKS: ModelHooks<Self> =
         ModelHooks { probes: Self::probes, capabilities: diskless, ..built_in_hooks!(Memberlist) };
+
+    const SETTINGS: &'static [CommonSetting] =
+        &[CommonSetting::Timeout("probe_timeout"), CommonSetting::Below("probe_timeout", "probe_interval")];
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.swim(cluster.nodes).check(cluster).map_err(|ConfigError { path, message }| {

@@ -24,7 +24,7 @@ use sim_core::{Call, ConfigError, NodeGroup, Peer, Terminology, Time};
 
 use crate::interface::capabilities::{Probes, diskless};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
-use crate::interface::{Cluster, Knob, Model, NodeState, Replicas, StateView, Vocabulary};
+use crate::interface::{Cluster, CommonSetting, Knob, Model, NodeState, Replicas, StateView, Vocabulary};
 pub use config::Swim;
 pub use memberlist::Memberlist;
 use node::{NodeConfig, SwimNode};
@@ -44,6 +44,9 @@ impl Model for Swim {
     });
     const HOOKS: ModelHooks<Self> =
         ModelHooks { probes: Self::probes, capabilities: diskless, ..built_in_hooks!(Swim) };
+
+    const SETTINGS: &'static [CommonSetting] =
+        &[CommonSetting::Timeout("timeout"), CommonSetting::Below("timeout", "period")];
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster)

@@ -57,7 +57,9 @@ use sim_core::{
 
 use crate::interface::capabilities::{Capabilities, ClientRules, Sizing};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
-use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary};
+use crate::interface::{
+    Cluster, CommonSetting, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary,
+};
 use crate::messaging::knobs::{IN_FLIGHT_MAX, SOONER};
 pub use application::Application;
 pub use broker::Broker;
@@ -208,6 +210,13 @@ impl Model for PartitionedLog {
         ..built_in_hooks!(PartitionedLog)
     };
 
+    const SETTINGS: &'static [CommonSetting] = &[
+        CommonSetting::Replicas("replication_factor"),
+        CommonSetting::Timeout("request_timeout"),
+        CommonSetting::AtMost("min_insync_replicas", "replication_factor"),
+        CommonSetting::AtMost("replication_factor", CommonSetting::NODES),
+    ];
+
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         if let Some(rate) = self.background_rate.filter(|rate| rate.get() > 1e8) {
             return Err(ConfigError::new("background_rate", format!("at most 100000000/s, found {rate}")));
@@ -322,7 +331,12 @@ impl Model for PartitionedLog {
 
 impl PartitionedLog {
     fn capabilities(&self) -> Capabilities<'_> {
-        Capabilities { sizing: Some(self), clients: Some(self), ..Capabilities::default() }
+        Capabilities {
+            sizing: Some(self),
+            clients: Some(self),
+            has_several_leaders: true,
+            ..Capabilities::default()
+        }
     }
 }
 

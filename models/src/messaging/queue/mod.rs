@@ -43,7 +43,7 @@ use sim_core::{Call, ConfigError, EpochName, FileId, NodeGroup, Peer, Terminolog
 use crate::consensus::raft::{self, RaftConfig};
 use crate::interface::capabilities::{Capabilities, Sizing};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
-use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, CommonSetting, Knob, Model, NodeCount, NodeState, StateView, Vocabulary};
 use crate::messaging::knobs::SOONER;
 pub use broker::Broker;
 pub use config::{Acknowledge, Promote, Queue, TaskQueue};
@@ -157,6 +157,8 @@ impl Model for TaskQueue {
         capabilities: Self::capabilities,
         ..built_in_hooks!(TaskQueue)
     };
+
+    const SETTINGS: &'static [CommonSetting] = &[CommonSetting::Attempts("attempts")];
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)

@@ -25,7 +25,9 @@ use sim_core::{Call, ConfigError, EpochName, Node, NodeGroup, Peer, RoleClass, T
 use super::copies::show_copies;
 use crate::interface::capabilities::{Capabilities, Sizing};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
-use crate::interface::{Cluster, Contents, Knob, Model, NodeCount, NodeState, StateView, Vocabulary};
+use crate::interface::{
+    Cluster, CommonSetting, Contents, Knob, Model, NodeCount, NodeState, StateView, Vocabulary,
+};
 pub use config::Chain;
 pub use master::Master;
 pub use message::{Message, Timer};
@@ -62,6 +64,15 @@ impl Model for Chain {
         capabilities: Self::capabilities,
         ..built_in_hooks!(Chain)
     };
+
+    const SETTINGS: &'static [CommonSetting] = &[
+        CommonSetting::Replicas("length"),
+        CommonSetting::FollowsNodes("length", |length, [old, new]| {
+            new.saturating_sub(old.saturating_sub(length)).max(1)
+        }),
+        CommonSetting::AtMost("length", CommonSetting::NODES),
+        CommonSetting::Below("heartbeat", "timeout"),
+    ];
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)

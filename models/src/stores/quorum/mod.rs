@@ -45,7 +45,7 @@ use sim_core::{
 };
 
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
-use crate::interface::{Cluster, Knob, Model, NodeState, Replicas, StateView, Vocabulary};
+use crate::interface::{Cluster, CommonSetting, Knob, Model, NodeState, Replicas, StateView, Vocabulary};
 
 pub use config::{
     Action, Admin, AntiEntropy, Contact, Context, Liveness, Persistence, Probe, Quorum, Reads, Sloppy,
@@ -110,6 +110,16 @@ impl Model for Quorum {
     const LEVELS: bool = true;
     const REPLICATED: bool = true;
     const HOOKS: ModelHooks<Self> = built_in_hooks!(Quorum);
+
+    const SETTINGS: &'static [CommonSetting] = &[
+        CommonSetting::Replicas("n"),
+        CommonSetting::InnerTimeout("timeout"),
+        CommonSetting::AtMost("r.Replicas", "n"),
+        CommonSetting::AtMost("w.Replicas", "n"),
+        CommonSetting::AtMost("n", "members"),
+        CommonSetting::AtMost("members", CommonSetting::NODES),
+        CommonSetting::AtMost("n", CommonSetting::NODES),
+    ];
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         if let config::Placement::Copysets { scatter: scatter @ 10_001.. } = self.placement {

@@ -30,7 +30,9 @@ use super::copies::{compare_copies, show_copies};
 use crate::interface::capabilities::{Capabilities, RoleWords, Sizing, own_names};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::surviving_writes::SurvivingWrites;
-use crate::interface::{Cluster, Delays, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary};
+use crate::interface::{
+    Cluster, CommonSetting, Delays, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary,
+};
 use crate::kit::KvStore;
 use crate::kit::replicated_log::Position;
 use config::NodeConfig;
@@ -173,6 +175,8 @@ impl Model for Sentinel {
         capabilities: Self::capabilities,
         ..built_in_hooks!(Sentinel)
     };
+
+    const SETTINGS: &'static [CommonSetting] = &[CommonSetting::AtMost("quorum", "sentinels")];
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)

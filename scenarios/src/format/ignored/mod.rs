@@ -52,7 +52,7 @@ pub(super) fn tidy(scenario: &mut Scenario) {
     for line in scenario.faults.iter_mut().filter(|line| settings::ignores_target(line)) {
         // The sides are drawn after the targets, so the new target must take as many draws.
         match line.target {
-            Target::NotRole(_) | Target::OneOf(_) => {}
+            Target::NotRole(_) | Target::OneOf(_) | Target::Among(..) => {}
             Target::Some(_) | Target::Minority | Target::Majority => line.target = Target::One,
             _ => line.target = Target::All,
         }

@@ -26,7 +26,7 @@ impl Scenario {
             {
                 *from = earliest.max(*from);
             }
-            if let Target::Role(word) | Target::NotRole(word) = &mut spec.target {
+            if let Target::Role(word) | Target::NotRole(word) = spec.target.pool_mut() {
                 translate(word);
             }
             let triggers = match &mut spec.when {

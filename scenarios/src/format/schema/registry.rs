@@ -11,7 +11,7 @@ use std::sync::{LazyLock, PoisonError, RwLock};
 use checks::metric;
 use checks::metric::custom::MetricSet;
 use checks::properties::custom::Check;
-use models::interface::{Model, NodeCount};
+use models::interface::{CommonSetting, Model, NodeCount};
 use sim_core::policy::custom::registry::{self, NamedPolicy};
 use sim_core::types::describe::{Description, Member, Shape};
 use sim_core::{Describe as _, Terminology, Vocabulary, World};
@@ -122,6 +122,8 @@ pub(crate) struct Entry {
     pub(crate) words: Option<Vocabulary>,
     /// See `ModelHooks::node_count`.
     pub(crate) node_count: Option<NodeCount>,
+    /// See [`Model::SETTINGS`].
+    pub(crate) common_settings: &'static [CommonSetting],
     /// See [`Model::terminology`].
     pub(crate) terminology: fn() -> Terminology,
     /// Whether this is a built-in entry for the user's own programs and servers.
@@ -226,6 +228,7 @@ fn model<M: Model>() -> (Entry, Reader<ModelSpec>) {
         summary: M::SUMMARY,
         shape: if M::HOOKS.node_count.is_some() { Shape::Named(with_node_count::<M>) } else { M::SHAPE },
         node_count: M::HOOKS.node_count,
+        common_settings: M::SETTINGS,
         settings,
         words,
         terminology: M::terminology,
@@ -251,6 +254,7 @@ fn check<C: Check>() -> (Entry, Reader<CustomCheck>) {
         summary: C::SUMMARY,
         shape: C::SHAPE,
         node_count: None,
+        common_settings: &[],
         settings,
         words,
         terminology: Terminology::new,

@@ -1,23 +1,50 @@
-//! Rewrites the text of a generated scenario, as in a capsule, with `load` in place of its client groups.
+//! Rewrites the text of a generated scenario, as in a capsule, with short values, and `load` in place of its client groups.
 
 use sim_core::Describe as _;
 use sim_core::clients::workload::OperationKind;
 
 use super::client_groups::{RENAMED, SHARED, timeout_for};
 use super::entry_points::{calls_mut, name_of};
+use super::fault_lines;
 use crate::format::schema::Scenario;
 use crate::format::schema::load::has_entry_points;
 use crate::format::validated::with_model_size;
-use crate::syntax::write::{pretty_print, tree};
-use crate::syntax::{Document, Kind, Node};
+use crate::syntax::write::{children_mut, pretty_print, tree};
+use crate::syntax::{Document, Kind, Node, distributions, read_node};
 
 /// Returns the short form of `text`, the brief text of `scenario`, if one exists that reads back as the same scenario.
 pub(crate) fn contracted(scenario: &Scenario, text: &str) -> Option<String> {
+    let mut root = tree(text)?;
+    let mut with_load = root.clone();
+    let has_load = use_load(scenario, &mut with_load).is_some();
+    let written = |root: &mut Node| {
+        shorten_values(scenario, root);
+        let short = format!("{}\n", pretty_print(root, 0, 0));
+        let mut document = Document::parse(&short, "", Scenario::SHAPE, &[]).ok()?;
+        super::expand(&mut document, &[]).ok()?;
+        (with_model_size(document.read().ok()?) == *scenario).then_some(short)
+    };
+    has_load.then(|| written(&mut with_load)).flatten().or_else(|| written(&mut root))
+}
+
+/// Writes the faults as lines, and random durations in words.
+pub(super) fn shorten_values(scenario: &Scenario, root: &mut Node) {
+    fn shorten_durations(node: &mut Node) {
+        let is_duration = matches!(node.name(), Some("Uniform" | "Exponential" | "Fixed"));
+        match is_duration.then(|| distributions::in_words(&read_node(node)?)).flatten() {
+            Some(words) => node.kind = Kind::Text(words),
+            None => children_mut(node).for_each(shorten_durations),
+        }
+    }
+    fault_lines::contract(scenario, root);
+    shorten_durations(root);
+}
+
+fn use_load(scenario: &Scenario, root: &mut Node) -> Option<()> {
     if !has_entry_points(scenario.model.name()) || scenario.clients.is_empty() {
         return None;
     }
-    let mut root = tree(text)?;
-    let load = load(scenario, &mut root)?;
+    let load = load(scenario, root)?;
     let Kind::Record(_, fields) = &mut root.kind else { return None };
     let (name, clients) = fields.iter_mut().find(|(name, _)| name.text == "clients")?;
     (name.text, *clients) = ("load".into(), load);
@@ -27,10 +54,7 @@ pub(crate) fn contracted(scenario: &Scenario, text: &str) -> Option<String> {
             root.take("cluster");
         }
     }
-    let short = format!("{}\n", pretty_print(&root, 0, 0));
-    let mut document = Document::parse(&short, "", Scenario::SHAPE, &[]).ok()?;
-    super::expand(&mut document, &[]).ok()?;
-    (with_model_size(document.read().ok()?) == *scenario).then_some(short)
+    Some(())
 }
 
 /// Returns the `load` that comes closest to the client groups.

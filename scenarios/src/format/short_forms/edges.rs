@@ -14,12 +14,12 @@ use crate::syntax::{Diagnostic, Document, Kind, Node, ParseError, SourceSpan, St
 const LISTED_MAX: usize = 12;
 
 /// A call in the text.
-struct Call {
+pub(super) struct Call {
     /// The caller's name, and that with its route if it has one.
-    from: Vec<String>,
-    to: Vec<String>,
-    path: Vec<Step>,
-    node: Node,
+    pub(super) from: Vec<String>,
+    pub(super) to: Vec<String>,
+    pub(super) path: Vec<Step>,
+    pub(super) node: Node,
 }
 
 /// Returns the caller that an override names, and the offset of the callee.
@@ -103,21 +103,21 @@ fn unknown(all: &[Call], from: &str, callee: &str) -> ParseError {
     let edges: BTreeSet<String> =
         all.iter().map(|call| format!("{}->{}", call.from[0], call.to[0])).collect();
     let wanted = format!("{from}->{}", callee.split('.').next().unwrap_or(callee).trim());
-    let problem = ParseError::new(format!("the scenario has no call `{wanted}`"));
+    let message = format!("the scenario has no call `{wanted}`");
     let with_routes = all.iter().flat_map(|call| {
         call.from.iter().flat_map(move |from| call.to.iter().map(move |to| format!("{from}->{to}")))
     });
     let with_routes: Vec<String> = with_routes.collect();
     let listed = edges.iter().take(LISTED_MAX).cloned().collect::<Vec<_>>().join(", ");
-    problem.help(match nearest(&wanted, with_routes.iter().map(String::as_str)) {
-        Some(near) => format!("did you mean `{near}`?"),
+    ParseError::new(&message).help(match nearest(&wanted, with_routes.iter().map(String::as_str)) {
+        Some(near) => return ParseError::new(message).correcting(&wanted, near),
         None if edges.is_empty() => "only a graph of services has calls between named ends".into(),
         None if edges.len() > LISTED_MAX => format!("it has {listed} and {} more", edges.len() - LISTED_MAX),
         None => format!("it has {listed}"),
     })
 }
 
-fn calls(root: &Node) -> Vec<Call> {
+pub(super) fn calls(root: &Node) -> Vec<Call> {
     let mut found = Vec::new();
     if let Some(model) = root.field("model") {
         walk(model, &mut vec![Step::Name("model".into())], &mut found);

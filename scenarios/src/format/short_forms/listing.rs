@@ -5,9 +5,9 @@ use sim_core::types::describe::Shape;
 
 use super::{sets, traffic};
 use crate::format::schema::load::Traffic;
-use crate::format::schema::{FILE_SHAPE, registry};
+use crate::format::schema::registry;
 use crate::format::validated::{ValidScenario, erased};
-use crate::syntax::{Document, Kind, Node, keyed, read_node};
+use crate::syntax::{Kind, Node, keyed, read_node};
 
 /// A field of a short form.
 pub(crate) struct ShortField {
@@ -44,8 +44,8 @@ fn node_count(loaded: &ValidScenario) -> Option<ShortField> {
 }
 
 fn load(loaded: &ValidScenario) -> Option<Vec<ShortField>> {
-    let mut document = Document::parse(&loaded.text, &loaded.name, FILE_SHAPE, &[]).ok()?;
-    traffic::normalize(document.root_mut(), None);
+    let mut document = super::parse(&loaded.text, &loaded.name).ok()?;
+    super::add_implied(&mut document).ok()?;
     for line in loaded.overrides.iter().filter(|line| sets(line, "load")) {
         traffic::apply(&mut document, line, true).ok()?;
     }

@@ -1,9 +1,9 @@
 //! Derives `cluster.nodes` from the count that a model declares in `ModelHooks::node_count`, such as `brokers: 3`.
 
-use models::interface::NodeCount;
+use models::interface::{CommonSetting, NodeCount};
 
 use crate::format::schema::{ModelSpec, registry};
-use crate::syntax::{Diagnostic, Document, Node, ParseError, read_at, read_node};
+use crate::syntax::{Diagnostic, Document, Kind, Node, ParseError, read_at, read_node};
 
 fn declared(root: &Node) -> Option<NodeCount> {
     registry::models().find(root.field("model")?.name()?)?.node_count
@@ -24,7 +24,8 @@ pub(super) fn expand(
     derive(document.root_mut(), written).map_err(|wrong| document.report(wrong))
 }
 
-fn derive(root: &mut Node, written: Option<(&'static str, Node)>) -> Result<(), ParseError> {
+pub(super) fn derive(root: &mut Node, written: Option<(&'static str, Node)>) -> Result<(), ParseError> {
+    write_out_items(root)?;
     let Some(NodeCount { name, default, .. }) = declared(root) else { return Ok(()) };
     let total = root.field("cluster").and_then(|cluster| cluster.field("nodes")).cloned();
     let Some(model) = root.field_mut("model") else { return Ok(()) };
@@ -49,6 +50,25 @@ fn derive(root: &mut Node, written: Option<(&'static str, Node)>) -> Result<(), 
     }
     if let Some(cluster) = root.field_or("cluster", "()") {
         cluster.set("nodes", Node::built(&nodes.to_string(), span));
+    }
+    Ok(())
+}
+
+/// Replaces a number in place of a list, as in `proposers: 3`, by that many items.
+fn write_out_items(root: &mut Node) -> Result<(), ParseError> {
+    const ITEMS_MAX: u32 = 1000;
+    let Some(model) = root.field_mut("model") else { return Ok(()) };
+    let entry = model.name().and_then(|name| registry::models().find(name));
+    for row in entry.map_or(&[][..], |entry| entry.common_settings) {
+        if let CommonSetting::Items(field, item) = row
+            && let Some(list @ Node { kind: Kind::Number(_), .. }) = model.field_mut(field)
+        {
+            let count = read_node::<u32>(list).filter(|count| *count <= ITEMS_MAX);
+            let count = count.ok_or_else(|| {
+                ParseError::new(format!("expected at most {ITEMS_MAX} {field}")).at(list.span)
+            })?;
+            list.kind = Kind::List((0..count).map(|index| Node::built(&item(index), list.span)).collect());
+        }
     }
     Ok(())
 }

@@ -35,7 +35,7 @@ pub(crate) fn validate(scenario: &Scenario, words: &Vocabulary) -> Result<(), In
 /// Checks the group in each target of the form `Role("group/role")`.
 fn check_groups_of_roles(scenario: &Scenario, words: &Vocabulary) -> Result<(), InvalidSetting> {
     for (i, fault) in scenario.fault_plan().iter().enumerate() {
-        let (Target::Role(target) | Target::NotRole(target)) = &fault.target else { continue };
+        let (Target::Role(target) | Target::NotRole(target)) = fault.target.pool() else { continue };
         let Some((group, _)) = words.split_role(target) else { continue };
         let groups = scenario.model.get().runnable().erased_groups(&scenario.cluster.machines());
         let names: Vec<String> = groups.into_iter().map(|group| group.name).collect();
@@ -64,7 +64,7 @@ fn check_roles_of_parts(scenario: &Scenario, words: &Vocabulary) -> Result<(), I
         Err(InvalidSetting { error: ConfigError { path, message }, names })
     };
     for (i, fault) in scenario.fault_plan().iter().enumerate() {
-        if let Target::Role(target) | Target::NotRole(target) = &fault.target {
+        if let Target::Role(target) | Target::NotRole(target) = fault.target.pool() {
             let (group, role) =
                 words.split_role(target).map_or((None, target.as_str()), |(group, role)| (Some(group), role));
             check(format!("faults[{i}].target"), group, role)?;

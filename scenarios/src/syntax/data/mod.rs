@@ -11,6 +11,7 @@ mod yaml;
 
 use sim_core::types::describe::{Member, Shape};
 
+use crate::syntax::aliases::choice_named;
 use crate::syntax::error::ParseError;
 use crate::syntax::tree::Node;
 
@@ -39,5 +40,6 @@ pub fn has_fields(shape: Shape) -> bool {
 /// Returns the variant `name` of an enum. A struct may be abridged to the variant of one of its fields.
 fn variant(shape: Shape, name: &str) -> Option<Member> {
     let of_enum = |shape: Shape| Member::find(&shape.description().filter(|own| own.is_enum)?.members, name);
-    of_enum(shape).or_else(|| shape.members().iter().find_map(|field| of_enum(field.shape)))
+    let own = shape.description().filter(|own| own.is_enum).and_then(|own| choice_named(&own.members, name));
+    own.or_else(|| shape.members().iter().find_map(|field| of_enum(field.shape)))
 }

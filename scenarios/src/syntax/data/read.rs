@@ -192,6 +192,8 @@ fn map(node: Node, [keys, values]: &[Shape; 2]) -> Read<Kind> {
     match node.kind {
         _ if is_null(&node) => Ok(Kind::Map(Vec::new())),
         Kind::Map(entries) => entries.into_iter().map(entry).collect::<Read<_>>().map(Kind::Map),
+        // A field may accept one amount for all entries.
+        Kind::Number(_) | Kind::Quantity(_) => Ok(node.kind),
         _ => Err(expected("a mapping, with each entry as `name: value`", &node)),
     }
 }
@@ -258,7 +260,11 @@ fn choice(node: Node, shape: Shape) -> Read<Kind> {
     };
     check_space(&key, shape)?;
     let tag = name(&key);
-    let Some(variant) = variant(shape, &tag.text) else { return Ok(Kind::Word(tag.text)) };
+    let Some(variant) = variant(shape, &tag.text) else {
+        // A short form may be several words, such as `exponential 50ms`.
+        let is_phrase = is_null(&content) && tag.text.contains([' ', '<', '>']);
+        return Ok(if is_phrase { Kind::Text(tag.text) } else { Kind::Word(tag.text) });
+    };
     content_of(tag, content, variant.shape).map_err(|problem| problem.within(variant.name))
 }
 

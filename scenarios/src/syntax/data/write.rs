@@ -42,6 +42,13 @@ impl Data {
                 let entry = |(key, value): &(Node, Node)| (key.as_segment().into(), Data::of(value, values));
                 Data::Mapping(entries.iter().map(entry).collect())
             }
+            // The value of a short form has no shape.
+            (Kind::Tuple(Some(name), _) | Kind::Record(Some(name), _), Shape::Tuple([])) => match &*name.text
+            {
+                "Some" => content(node, shape),
+                name => named(node, name, shape),
+            },
+            (Kind::Tuple(None, items), Shape::Tuple([])) if items.len() > 1 => list(items, shape),
             (Kind::Tuple(name, _) | Kind::Record(name, _), _) => {
                 // Any other name is that of a struct, or of a preset.
                 match name.as_ref().and_then(|name| variant(shape, &name.text)) {
@@ -107,6 +114,7 @@ fn content(node: &Node, shape: Shape) -> Data {
             Data::List(items.iter().zip(parts).map(|(item, part)| Data::of(item, *part)).collect())
         }
         (Kind::Tuple(_, items), _) if items.len() == 1 => Data::of(&items[0], shape),
+        (Kind::Tuple(_, items), _) if !items.is_empty() => list(items, Shape::NOTHING),
         _ => Data::Mapping(Vec::new()),
     }
 }

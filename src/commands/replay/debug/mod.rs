@@ -65,12 +65,12 @@ const EXAMPLES: &str = "Examples:
 
 /// Runs `squall debug`.
 pub fn debug(args: &DebugArgs) -> Result<ExitCode, CliError> {
-    let mut capsule = load_run(&args.scenario.scenario, &args.scenario.set)?;
+    let mut capsule = load_run(&args.scenario.scenario, &args.scenario.overrides.set)?;
     if let Some(seed) = args.seed.filter(|seed| *seed != capsule.seed) {
         capsule = Capsule { seed, fingerprint: None, ..capsule };
     }
     let Some(model) = capsule.loaded.scenario.model.external() else {
-        let replay = command("replay", &args.scenario.scenario, &args.scenario.set, capsule.seed);
+        let replay = command("replay", &args.scenario.scenario, &args.scenario.overrides.set, capsule.seed);
         return Err(cli_error(format!(
             "`debug` requires a program or servers; for a model's state, use: {replay} --at TIME"
         )));

@@ -160,8 +160,7 @@ fn prepare(test: &SuiteTest, bin: Result<String, String>, args: &TestArgs) -> Re
         .map_err(|error| ConfigError::new("options", first_paragraphs(&error)));
     let (OptionLine { mut options }, own) = (parsed?, &args.options);
     options.args.splice(..0, own.args.iter().cloned());
-    options.set.extend_from_slice(&own.set);
-    own.limits.set(&mut options.set);
+    options.overrides.set.extend(own.overrides.lines());
     (options.seeds, options.topology) = (own.seeds.or(options.seeds), options.topology.or(own.topology));
     // A student's program that cannot start earns no points. That is no error in the suite.
     let bin = match bin

@@ -13,7 +13,7 @@ use sim_core::{Call, ConfigError, Node, NodeGroup, RoleClass, Terminology};
 
 use crate::interface::capabilities::Capabilities;
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
-use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, CommonSetting, Model, NodeState, StateView, Vocabulary};
 pub use config::Synod;
 use learner::Invariants;
 use node::Agent;
@@ -35,6 +35,12 @@ impl Model for Synod {
     // A run has a few dozen events, so the shared event loop is fast enough.
     const HOOKS: ModelHooks<Self> =
         ModelHooks { has_typed_loop: false, capabilities: Self::capabilities, ..built_in_hooks!(Synod) };
+
+    const SETTINGS: &'static [CommonSetting] = &[
+        CommonSetting::Nodes("acceptors"),
+        CommonSetting::Timeout("timeout"),
+        CommonSetting::Items("proposers", |index| format!("(value: \"v{index}\")")),
+    ];
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)

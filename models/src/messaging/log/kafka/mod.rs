@@ -14,7 +14,9 @@ use super::options::{Backoff, Options};
 use super::{Member, PartitionedLog, view};
 use crate::interface::capabilities::{Capabilities, ClientRules, Sizing};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
-use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary};
+use crate::interface::{
+    Cluster, CommonSetting, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary,
+};
 use crate::messaging::knobs::sooner;
 pub use config::{Kafka, KafkaGroup};
 use node::{KafkaNode, KafkaNodeConfig};
@@ -105,6 +107,15 @@ impl Model for Kafka {
         ..built_in_hooks!(Kafka)
     };
 
+    const SETTINGS: &'static [CommonSetting] = &[
+        CommonSetting::Replicas("default_replication_factor"),
+        CommonSetting::Timeout("request_timeout_ms"),
+        CommonSetting::Retries("retries"),
+        CommonSetting::Items("groups", |_| "()".into()),
+        CommonSetting::AtMost("min_insync_replicas", "default_replication_factor"),
+        CommonSetting::AtMost("default_replication_factor", CommonSetting::NODES),
+    ];
+
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)
     }
@@ -161,7 +172,13 @@ impl Model for Kafka {
 
 impl Kafka {
     fn capabilities(&self) -> Capabilities<'_> {
-        Capabilities { sizing: Some(self), clients: Some(self), is_on_tcp: true, ..Capabilities::default() }
+        Capabilities {
+            sizing: Some(self),
+            clients: Some(self),
+            is_on_tcp: true,
+            has_several_leaders: true,
+            ..Capabilities::default()
+        }
     }
 }
 

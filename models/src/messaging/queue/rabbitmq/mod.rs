@@ -37,7 +37,7 @@ use sim_core::{
 use crate::consensus::raft::{self, Raft, RaftConfig};
 use crate::interface::capabilities::{Capabilities, ClientRules};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
-use crate::interface::{Cluster, Knob, Model, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, CommonSetting, Knob, Model, NodeState, StateView, Vocabulary};
 use crate::messaging::knobs::sooner;
 use crate::messaging::queue::{self, TaskQueue};
 use broker::Broker;
@@ -138,6 +138,9 @@ impl Model for RabbitMq {
     const WORDS: Option<Vocabulary> = Some(Vocabulary { roles: &ROLES, marks: &MARKS, messages: &MESSAGES });
     const HOOKS: ModelHooks<Self> =
         ModelHooks { capabilities: Self::capabilities, ..built_in_hooks!(RabbitMq) };
+
+    const SETTINGS: &'static [CommonSetting] =
+        &[CommonSetting::Nodes("brokers"), CommonSetting::Retries("delivery_limit")];
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)

@@ -1,0 +1,247 @@
+//! Turns the overrides that a user types into overrides with full paths: common settings, short names and faults.
+
+use sim_core::Routing;
+
+use super::short_names;
+use crate::format::error::ScenarioError;
+use crate::format::short_forms::common::{self, Change};
+use crate::format::short_forms::{self, FaultLines, Part, Reading, Word};
+use crate::format::validated::ValidScenario;
+use crate::syntax::{Document, Node, ParseError, SourceSpan, Step, path_steps, path_text};
+
+/// The name that adds a fault, and whose parts change the last one: `fault.for=4s`.
+pub const FAULT: &str = "fault";
+
+/// The parts of a fault's line, each with the field that it sets, if it has one.
+const PARTS: [(&str, Option<&str>); 5] = [
+    ("at", Some("when.At")),
+    ("every", Some("when.Every.gap")),
+    ("for", Some("duration")),
+    ("whom", None),
+    ("amount", None),
+];
+
+/// Overrides with full paths.
+#[derive(Default)]
+pub struct Expanded {
+    pub overrides: Vec<String>,
+    pub(crate) readings: Vec<Reading>,
+}
+
+/// A scenario with the overrides so far.
+struct Expansion {
+    expanded: Expanded,
+    /// The scenario with all overrides but the pending ones.
+    valid: ValidScenario,
+    /// Some overrides are valid only together with later ones.
+    pending: Vec<String>,
+    /// The tree before the expansion of its `load`, with all overrides.
+    document: Document,
+}
+
+/// Replaces the words in overrides of `scenario`, and adds the overrides that follow from them. Leaves errors in values
+/// for the caller to find.
+pub fn expand(scenario: ValidScenario, overrides: &[String]) -> Result<Expanded, ScenarioError> {
+    let mut document = short_forms::parse(&scenario.text, &scenario.name)?;
+    let stated_load =
+        document.root().field(Word::Load.name()).and_then(Node::scalar).map(|load| format!("load={load}"));
+    short_forms::add_implied(&mut document)?;
+    scenario.overrides.iter().for_each(|line| short_forms::apply_early(&mut document, line));
+    let before = document.root().clone();
+    let mut expansion =
+        Expansion { expanded: Expanded::default(), valid: scenario, pending: Vec::new(), document };
+    let sets = |word: Word| overrides.iter().any(|line| name_of(line) == word.name());
+    // The load that a file states stays, among however many clients.
+    let kept_load = stated_load.filter(|_| sets(Word::Clients) && !sets(Word::Load));
+    let mut lines: Vec<&String> = overrides.iter().chain(&kept_load).collect();
+    let is_part = |line: &str| name_of(line).strip_prefix(FAULT).is_some_and(|rest| rest.starts_with('.'));
+    lines.sort_by_key(|line| name_of(line) == Word::Load.name() || is_part(line));
+    lines.into_iter().try_for_each(|line| expansion.add(line))?;
+    Ok(expansion.with_followers(&before))
+}
+
+fn name_of(line: &str) -> &str {
+    line.split_once('=').map_or("", |(path, _)| path.trim_end_matches('+').trim())
+}
+
+impl Expansion {
+    fn add(&mut self, line: &str) -> Result<(), ScenarioError> {
+        let (name, value) = (name_of(line), line.split_once('=').map_or("", |(_, value)| value.trim()));
+        if name == FAULT {
+            let first = self.document.root().field("faults").map_or(0, |faults| faults.items().len());
+            self.read(Reading::FaultsFrom(first));
+            return Ok(self.push(format!("faults+={value}")));
+        }
+        if let Some(part) = name.strip_prefix(FAULT).and_then(|rest| rest.strip_prefix('.')) {
+            return self.add_part(line, part, value);
+        }
+        // With a capital, as in `web.Timeout`, a name is first that of a policy.
+        let is_word = Word::of(name).is_some_and(|(_, word)| name.ends_with(word.name()));
+        if is_word && self.add_word(line)? {
+            return Ok(());
+        }
+        match self.add_path(line) {
+            Err(_) if !is_word && self.add_word(line)? => Ok(()),
+            result => result,
+        }
+    }
+
+    fn read(&mut self, reading: Reading) {
+        self.expanded.readings.push(reading);
+    }
+
+    fn push(&mut self, line: String) {
+        self.push_all(vec![line]);
+    }
+
+    fn push_all(&mut self, lines: Vec<String>) {
+        lines.iter().for_each(|line| short_forms::apply_early(&mut self.document, line));
+        self.pending.extend_from_slice(&lines);
+        self.expanded.overrides.extend(lines);
+        if let Ok(changed) = self.valid.with(&self.pending) {
+            self.valid = changed;
+            self.pending.clear();
+        }
+    }
+
+    /// Adds an override with a full path or a short name.
+    fn add_path(&mut self, line: &str) -> Result<(), ScenarioError> {
+        let tried = self.valid.with(&[&self.pending[..], &[line.to_string()]].concat());
+        let name = name_of(line);
+        // The name may be of a setting that an earlier override fails to create.
+        let first_error = |own| self.valid.with(&self.pending).err().filter(is_of_a_value).unwrap_or(own);
+        let found =
+            tried.err().map(|error| short_names::path_of(&self.valid, line, &error).map_err(first_error));
+        let Some(path) = found.transpose()?.flatten() else { return Ok(self.push(line.into())) };
+        if self.is_rate_of_each(&path) {
+            self.read(Reading::RateOfEach { name: name.into() });
+        }
+        self.push(format!("{path}{}", &line[line.find(name).unwrap_or(0) + name.len()..]));
+        self.read(Reading::Name { name: name.into(), path });
+        Ok(())
+    }
+
+    fn is_rate_of_each(&self, path: &str) -> bool {
+        let clients = &self.valid.scenario.clients;
+        let is_shared =
+            clients.iter().any(|group| group.count > 1 && !matches!(group.routing, Routing::Node(_)));
+        is_shared && path.starts_with("clients") && path.ends_with(".rate")
+    }
+
+    /// Adds the overrides for a common setting. Returns false if the line has none.
+    fn add_word(&mut self, line: &str) -> Result<bool, ScenarioError> {
+        let name = name_of(line);
+        let Some((scope, word)) = Word::of(name).filter(|_| !line.contains("+=")) else { return Ok(false) };
+        let Ok(value) = self.document.value_of(line) else { return Ok(false) };
+        let found = common::changes(self.document.root(), scope, word, &value);
+        let Some(changes) = found.map_err(|wrong| self.document.report(wrong))? else { return Ok(false) };
+        let paths: Vec<String> = changes.iter().map(|change| path_text(&change.path)).collect();
+        let model = self.valid.scenario.model.name();
+        let own = format!("model.{model}.{name}");
+        if short_forms::homes(model).take(1).any(|(_, shape)| shape.member(name).is_some())
+            && !paths.contains(&own)
+        {
+            self.read(Reading::Namesake { name: name.into(), path: own });
+        }
+        self.read(match &changes[..] {
+            [only] if only.value.same_value(&value) => {
+                Reading::Name { name: name.into(), path: paths[0].clone() }
+            }
+            _ => Reading::Word { name: name.into(), paths },
+        });
+        self.push_all(changes.iter().map(Change::line).collect());
+        Ok(true)
+    }
+
+    /// Changes a part of the last fault.
+    fn add_part(&mut self, line: &str, part: &str, value: &str) -> Result<(), ScenarioError> {
+        let faults = self.document.root().field("faults").map_or(&[][..], Node::items);
+        let (name, last) = (name_of(line), faults.len().checked_sub(1));
+        let fault = faults.last().and_then(crate::syntax::read_node);
+        let mut refuse = |problem: ParseError| -> ScenarioError {
+            self.document.refuse(line, |span| problem.at(SourceSpan { end: name.len(), ..span })).into()
+        };
+        let Some(last) = last else {
+            return Err(refuse(ParseError::new(
+                "this scenario has no fault to change; add one with --fault",
+            )));
+        };
+        let field = match PARTS.iter().find(|(own, _)| *own == part) {
+            Some((_, Some(field))) => field,
+            None => part,
+            Some((_, None)) => {
+                let part = if part == "whom" { Part::Whom(value) } else { Part::Amount(value) };
+                let lines = FaultLines::of(&self.valid.scenario);
+                let changed = fault.and_then(|fault| lines.with(&fault, part));
+                let changed = changed.ok_or_else(|| {
+                    refuse(ParseError::new("the last fault has no line, so set its fields"))
+                })?;
+                self.read(Reading::Word { name: name.into(), paths: vec![format!("faults[{last}]")] });
+                return Ok(self.push(format!("faults[{last}]={changed}")));
+            }
+        };
+        let full = format!("faults[{last}].{field}={value}");
+        if PARTS.iter().all(|(own, _)| *own != part) {
+            let names = PARTS.map(|(own, _)| own);
+            return self.add_path(&full).map_err(|_| self.unknown_part(line, part, &names));
+        }
+        self.read(Reading::Name { name: name.into(), path: name_of(&full).into() });
+        Ok(self.push(full))
+    }
+
+    fn unknown_part(&mut self, line: &str, part: &str, names: &[&str]) -> ScenarioError {
+        let at = |span| SourceSpan { start: FAULT.len() + 1, end: name_of(line).len(), ..span };
+        self.document
+            .refuse(line, |span| ParseError::unknown("part of a fault", part, names).at(at(span)))
+            .into()
+    }
+
+    fn with_followers(mut self, before: &Node) -> Expanded {
+        // A path may leave out the names of variants.
+        let fields = |path: &str| -> Vec<String> {
+            path_steps(&super::field_paths::standard(path))
+                .into_iter()
+                .filter(|step| !step.starts_with(char::is_uppercase))
+                .collect()
+        };
+        let set: Vec<Vec<String>> =
+            self.expanded.overrides.iter().map(|line| fields(name_of(line))).collect();
+        let is_append = |index: usize| {
+            self.expanded.overrides[index].split('=').next().is_some_and(|path| path.ends_with('+'))
+        };
+        let is_set = |path: &[Step]| {
+            let wanted = fields(&path_text(path));
+            set.iter().enumerate().any(|(index, own)| wanted.starts_with(own) && !is_append(index))
+        };
+        let lines: Vec<String> =
+            common::followers(before, self.document.root(), &is_set).iter().map(Change::line).collect();
+        self.expanded.readings.extend(lines.iter().cloned().map(Reading::Follower));
+        self.expanded.overrides.extend(lines);
+        self.expanded
+    }
+}
+
+/// Returns whether an error is in an override's own value. One about the whole scenario may go with a later override.
+fn is_of_a_value(error: &ScenarioError) -> bool {
+    !matches!(error, ScenarioError::Invalid(error) if !error.is_local)
+}
+
+/// Returns the first of a stored file's overrides that release 0.1.5 has read otherwise, with its path in that release.
+#[must_use]
+pub fn first_reinterpreted(scenario: &ValidScenario, overrides: &[String]) -> Option<(String, String)> {
+    let (mut old, mut names) = (scenario.clone(), Vec::new());
+    for line in overrides {
+        old = match old.with(std::slice::from_ref(line)) {
+            Ok(changed) => changed,
+            Err(error) => {
+                let path = short_names::path_of(&old, line, &error).ok()??;
+                names.push((name_of(line).to_string(), path.clone()));
+                old.with(&[line.replacen(name_of(line), &path, 1)]).ok()?
+            }
+        };
+    }
+    let new = scenario.with(&expand(scenario.clone(), overrides).ok()?.overrides);
+    let is_word = |(name, _): &&(String, String)| Word::of(name).is_some();
+    let culprit = names.iter().find(is_word).or(names.first())?;
+    (!new.is_ok_and(|new| new.hash == old.hash)).then(|| culprit.clone())
+}

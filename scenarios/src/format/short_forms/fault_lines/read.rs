@@ -1,0 +1,195 @@
+//! Reads the line of a fault.
+
+use sim_core::faults::{Fault, PartitionShape, PlannedFault, Trigger};
+use sim_core::{Distribution, Ratio, SimDuration, Target};
+
+use super::cast::Cast;
+use super::verbs::{self, SHAPES, VERBS, Words};
+use super::whom;
+use crate::format::presets::PRESETS;
+use crate::syntax::{ParseError, distributions, nearest};
+
+/// The end of a fault that recurs and never heals.
+pub(super) const LASTING: &str = "until the end";
+
+const KEYWORDS: [&str; 6] = ["at", "after", "from", "every", "for", "until"];
+
+#[derive(Default)]
+struct Times {
+    at: Option<SimDuration>,
+    every: Option<Distribution>,
+    duration: Option<Distribution>,
+    until: Option<SimDuration>,
+    is_lasting: bool,
+}
+
+pub(super) fn line(text: &str, cast: &Cast) -> Result<PlannedFault, ParseError> {
+    let spaced = text.replace('|', " | ").replace(',', " ");
+    let words: Vec<&str> = spaced.split_whitespace().collect();
+    let Some((verb, sample, length)) = verbs::find(&words) else { return Err(unknown_verb(&words)) };
+    // `from` begins a time only if one follows.
+    let is_clause = |index: &usize| {
+        let is_time = || words.get(index + 1).is_some_and(|next| next.starts_with(char::is_numeric));
+        KEYWORDS.contains(&words[*index]) && (words[*index] != "from" || is_time())
+    };
+    let end = (length..words.len()).find(is_clause).unwrap_or(words.len());
+    let times = times(&words[end..])?;
+    let mut rest = Words(words[length..end].to_vec());
+    let (target, fault) = if matches!(verb, "partition" | "isolate") {
+        partition(rest, verb == "isolate", cast)?
+    } else {
+        let missing = || verbs::missing_amount(verb, sample, &words[..end].join(" "));
+        let fault = verbs::read(verb, &mut rest).ok_or_else(missing)?;
+        (whom::read(&rest.0, cast)?.unwrap_or_else(|| default_target(&fault)), fault)
+    };
+    planned(times, target, fault, cast)
+}
+
+pub(super) fn default_target(fault: &Fault) -> Target {
+    match fault {
+        Fault::HotKey(_) => Target::Clients,
+        Fault::Partition { .. } => Target::One,
+        _ if fault.affects_links() => Target::All,
+        _ => Target::One,
+    }
+}
+
+fn unknown_verb(words: &[&str]) -> ParseError {
+    let typed = words.first().copied().unwrap_or_default();
+    let verbs = || VERBS.iter().map(|verb| verb.name);
+    let plans = PRESETS.iter().map(|plan| plan.name).filter(|_| words.len() == 1);
+    let problem = ParseError::new(format!("unknown fault `{typed}`"))
+        .expecting(format!("a plan's name, or one of {}", verbs().collect::<Vec<_>>().join(", ")))
+        .help("a fault is one line, as in `crash leader at 5s for 2s`");
+    // A later word may be the verb, as in `packet loss 10%` or `leader crash`.
+    let later = (1..words.len()).find_map(|start| Some((start, verbs::find(&words[start..])?)));
+    match (nearest(typed, verbs().chain(plans)), later) {
+        (Some(meant), _) => problem.correcting(typed, meant),
+        (None, Some((start, (verb, _, length)))) => {
+            let meant = [&[verb], &words[..start]].concat();
+            problem.correcting(&words[..start + length].join(" "), &meant.join(" "))
+        }
+        (None, None) => problem,
+    }
+}
+
+fn times(mut words: &[&str]) -> Result<Times, ParseError> {
+    let mut times = Times::default();
+    while let [keyword, rest @ ..] = words {
+        let length = rest.iter().position(|word| KEYWORDS.contains(word)).unwrap_or(rest.len());
+        let value = &rest[..length];
+        let time = |word: &str| word.parse::<SimDuration>().map_err(|_| no_time(keyword, &[word]));
+        let span = || distributions::of_words(value).ok_or_else(|| no_time(keyword, value));
+        let is_repeated = match (*keyword, value) {
+            ("until", ["the", "end"]) => std::mem::replace(&mut times.is_lasting, true),
+            ("every", _) => times.every.replace(span()?).is_some(),
+            ("for", _) => times.duration.replace(span()?).is_some(),
+            ("until", [end]) => times.until.replace(time(end)?).is_some(),
+            ("from", [start, "to", end]) => {
+                times.at.replace(time(start)?).is_some() || times.until.replace(time(end)?).is_some()
+            }
+            ("at" | "after" | "from", [start]) => times.at.replace(time(start)?).is_some(),
+            _ => return Err(no_time(keyword, value)),
+        };
+        if is_repeated {
+            return Err(ParseError::new(format!("`{keyword} {}` repeats a time; keep one", value.join(" "))));
+        }
+        words = &rest[length..];
+    }
+    Ok(times)
+}
+
+fn no_time(keyword: &str, value: &[&str]) -> ParseError {
+    let typed = value.join(" ");
+    let problem = ParseError::new(format!("expected a time such as 5s after `{keyword}`, found `{typed}`"));
+    let unit = value.get(1).map_or("s", |unit| if unit.starts_with("sec") { "s" } else { unit });
+    let meant = format!("{}{unit}", value.first().unwrap_or(&""));
+    match meant.parse::<SimDuration>() {
+        Ok(_) if value.len() <= 2 => {
+            problem.correcting(&format!("{keyword} {typed}"), &format!("{keyword} {meant}"))
+        }
+        _ => problem,
+    }
+}
+
+fn planned(times: Times, target: Target, fault: Fault, cast: &Cast) -> Result<PlannedFault, ParseError> {
+    let Times { at, every, mut duration, until, is_lasting } = times;
+    if duration.is_some() && (is_lasting || until.is_some() && every.is_none()) {
+        return Err(ParseError::new("`for` and `until` both end this fault; keep one"));
+    }
+    let when = match every {
+        Some(gap) => {
+            let from = match (at, &gap) {
+                (None, _) => SimDuration::ZERO,
+                (Some(at), Distribution::Fixed(gap)) if at >= *gap => SimDuration(at.0 - gap.0),
+                (Some(at), Distribution::Fixed(gap)) => {
+                    let message =
+                        format!("a fault that recurs every {gap} can first come at {gap}, not at {at}");
+                    return Err(ParseError::new(message));
+                }
+                (Some(at), _) => at,
+            };
+            if duration.is_none() && !is_lasting && !fault.is_momentary() {
+                duration = gap.mean().map(|mean| Distribution::Fixed(SimDuration(mean.0 / 2)));
+            }
+            Trigger::Every { gap, from, until }
+        }
+        None => {
+            let at = at.unwrap_or(cast.start);
+            if let Some(until) = until {
+                let length = until.0.checked_sub(at.0).filter(|length| *length > 0);
+                let length =
+                    length.ok_or_else(|| ParseError::new(format!("{until} is not later than {at}")))?;
+                duration = Some(Distribution::Fixed(SimDuration(length)));
+            }
+            Trigger::At(at)
+        }
+    };
+    Ok(PlannedFault { duration, ..PlannedFault::new(when, target, fault) })
+}
+
+/// Reads `n0 n1 | n2 n3`, a target, a shape, or both. Without any, a partition makes two halves.
+fn partition(mut words: Words<'_>, is_isolated: bool, cast: &Cast) -> Result<(Target, Fault), ParseError> {
+    let (clients, share) = (words.phrase("with clients"), words.amount().unwrap_or(Ratio::ONE));
+    let stated = words.choice(&SHAPES);
+    let (target, shape) = if words.0.iter().any(|word| matches!(*word, "|" | "from")) && stated.is_none() {
+        let sides = words.0.split(|word| matches!(*word, "|" | "from")).map(|side| side_of(side, cast));
+        (None, PartitionShape::Groups(sides.collect::<Result<_, _>>()?))
+    } else {
+        let target = whom::read(&words.0, cast)?;
+        let is_aimed = is_isolated || target.is_some();
+        let default = match target {
+            Some(Target::All) => PartitionShape::Shatter,
+            _ if is_aimed => PartitionShape::Isolate,
+            _ => PartitionShape::Halves,
+        };
+        (target, stated.unwrap_or(default))
+    };
+    Ok((target.unwrap_or_default(), Fault::Partition { shape, clients, share, message_kind: None }))
+}
+
+/// Returns the nodes on one side of a partition. Each word is a node, a client, a service or a zone.
+fn side_of(words: &[&str], cast: &Cast) -> Result<Vec<String>, ParseError> {
+    let names = &cast.names;
+    let mut side = Vec::new();
+    for word in words {
+        let members = (0..names.nodes.len()).filter(|index| {
+            let place = names.places.get(*index).map_or("", String::as_str);
+            names.groups[*index] == *word || place == *word || place.split('/').next() == Some(word)
+        });
+        let members: Vec<String> = members.map(|index| names.nodes[index].clone()).collect();
+        let is_client = word.strip_prefix('c').is_some_and(|index| index.parse::<u32>().is_ok());
+        if members.is_empty() && !is_client && cast.is_complete && names.node(word).is_none() {
+            let problem =
+                ParseError::new(format!("a side of a partition has nodes, services or zones, not `{word}`"));
+            return Err(problem.help("to cut a role or a count off from the rest, write `partition leader`"));
+        }
+        side.extend(if members.is_empty() { vec![word.to_string()] } else { members });
+    }
+    if side.is_empty() {
+        return Err(
+            ParseError::new("a side of this partition is empty").help("write `partition n0 n1 | n2 n3 n4`")
+        );
+    }
+    Ok(side)
+}

@@ -1,0 +1,107 @@
+//! The short form of a service: `work`, `calls`, `errors` and `replicas`, and `timeout` and `retries` in a call.
+
+use sim_core::types::describe::Shape;
+use sim_core::{Describe as _, Distribution, Ratio};
+
+use super::common::{self, Word};
+use super::edges;
+use crate::format::schema::FILE_SHAPE;
+use crate::syntax::{Document, Kind, Node, ParseError, path_text};
+
+/// The fields that stand for steps, in the order of those steps, each with its step.
+pub(super) const STEPS: [(&str, &str); 3] = [("work", "Work"), ("calls", "Call"), ("errors", "Fail")];
+
+/// The words that a service, the users or a call may have as a field.
+pub(super) const OF_CALLS: [Word; 2] = [Word::Retries, Word::Timeout];
+
+/// Replaces the short forms in a model's tree, but for the words of a whole service or the users. It returns those, each
+/// with a name such as `web.timeout`.
+pub(super) fn expand(document: &mut Document) -> Result<Vec<(String, Node)>, ParseError> {
+    let Some(model) = document.root().field("model").filter(|model| is_short(model)) else {
+        return Ok(Vec::new());
+    };
+    let (mut model, mut words) = (model.clone(), Vec::new());
+    let name = model.name().unwrap_or_default().to_string();
+    let path = ["model", &name, "users", "calls"];
+    let Some(calls) = path.into_iter().try_fold(FILE_SHAPE, |shape, name| Some(shape.member(name)?.shape))
+    else {
+        return Ok(Vec::new());
+    };
+    let mut take_words = |owner: &str, node: &mut Node| {
+        words.extend(
+            OF_CALLS
+                .iter()
+                .filter_map(|word| Some((format!("{owner}.{}", word.name()), node.take(word.name())?))),
+        );
+    };
+    model.field_mut("users").into_iter().for_each(|users| take_words("users", users));
+    if let Some(Node { kind: Kind::Map(services), .. }) = model.field_mut("services") {
+        for (key, service) in services {
+            let key = key.as_text().unwrap_or_default();
+            take_words(key, service);
+            expand_service(document, service, calls).map_err(|wrong| wrong.within(key).within("services"))?;
+        }
+    }
+    let root = document.root_mut();
+    root.set("model", model);
+    for mut call in edges::calls(root) {
+        for word in OF_CALLS {
+            let Some(value) = root.entry(&call.path).and_then(|node| node.take(word.name())) else {
+                continue;
+            };
+            let locate = |wrong: ParseError| wrong.within(word.name()).within(path_text(&call.path));
+            common::of_call(&call, word, &value)
+                .map_err(locate)?
+                .into_iter()
+                .for_each(|change| change.apply(root));
+            call.node = root.entry(&call.path).map_or(call.node, |node| node.clone());
+        }
+    }
+    Ok(words)
+}
+
+/// Returns whether a model's tree may have a short form, so that a long one need not be copied.
+fn is_short(node: &Node) -> bool {
+    let is_own = |name: &str| ["work", "calls", "errors", "replicas", "timeout", "retries"].contains(&name);
+    matches!(&node.kind, Kind::Record(_, fields) if fields.iter().any(|(name, _)| is_own(&name.text)))
+        || crate::syntax::write::children(node).any(is_short)
+}
+
+fn expand_service(document: &Document, service: &mut Node, calls: Shape) -> Result<(), ParseError> {
+    if let Some(replicas) = service.take("replicas") {
+        if service.field("instances").is_some() {
+            return Err(
+                ParseError::new("`replicas` and `instances` are one setting; keep one").at(replicas.span)
+            );
+        }
+        service.set("instances", replicas);
+    }
+    let mut steps = Vec::new();
+    for ((field, step), shape) in STEPS.into_iter().zip([Distribution::SHAPE, calls, Ratio::SHAPE]) {
+        let Some(value) = service.take(field) else { continue };
+        if service.field("steps").is_some() {
+            let problem = ParseError::new(format!("a service has `steps` or `{field}`, not both"));
+            return Err(problem.at(value.head()).help(format!("add `{step}` to the steps")).within(field));
+        }
+        match document.shaped(value, shape).map_err(|wrong| wrong.within(field))? {
+            Node { kind: Kind::List(items), .. } if shape.is_list() => {
+                steps.extend(items.into_iter().map(|call| Node::variant(step, with_callee(call))));
+            }
+            value => {
+                steps.push(Node::variant(step, if shape.is_list() { with_callee(value) } else { value }))
+            }
+        }
+    }
+    if let Some(span) = steps.first().map(|step| step.span) {
+        service.set("steps", Node { span, kind: Kind::List(steps) });
+    }
+    Ok(())
+}
+
+/// A name alone stands for a call to it.
+fn with_callee(call: Node) -> Node {
+    let Some(name) = call.as_text() else { return call };
+    let mut record = Node::built("()", call.span);
+    record.set("to", Node::text(name, call.span));
+    record
+}

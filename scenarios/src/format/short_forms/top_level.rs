@@ -1,0 +1,216 @@
+//! The keys at the top of a file that are no fields of a scenario. Each means what it means after `--set`.
+
+use sim_core::types::describe::Shape;
+
+use super::common::{self, Change, Word};
+use super::services;
+use crate::format::library;
+use crate::format::schema::load::has_entry_points;
+use crate::format::schema::{DEFAULT_NETWORK, FILE_SHAPE, registry};
+use crate::syntax::{Document, Kind, Name, Node, ParseError, Step, path_text, steps_of};
+
+/// The records whose fields may stand at the top, after those of the model. An earlier one wins.
+const HOMES: [&str; 11] = [
+    "run",
+    "cluster",
+    "network",
+    "clients",
+    "clients.workload",
+    "clients.retry",
+    "clients.load.Open",
+    "network.link",
+    "cluster.processor",
+    "cluster.disk",
+    "cluster.clock",
+];
+
+const DEFAULT_DURATION: &str = r#""30s""#;
+
+fn shape_at(path: &str) -> Shape {
+    let member = |shape: Shape, name| Some(shape.member(name)?.shape);
+    path.split('.').try_fold(FILE_SHAPE, member).unwrap_or(Shape::NOTHING)
+}
+
+/// Returns the path of each record whose fields may stand at the top of a file of this model, with its shape.
+pub fn homes(model: &str) -> impl Iterator<Item = (String, Shape)> {
+    let paths = [format!("model.{model}")].into_iter().chain(HOMES.map(String::from));
+    paths.map(|path| (shape_at(&path), path)).map(|(shape, path)| (path, shape))
+}
+
+/// Returns the full path and the shape of a key.
+pub(super) fn home_of(model: &str, key: &str) -> Option<(String, Shape)> {
+    homes(model).find_map(|(path, shape)| {
+        shape.member(key).map(|field| (format!("{path}.{}", field.name), field.shape))
+    })
+}
+
+fn model_name(root: &Node) -> String {
+    root.field("model").and_then(Node::name).unwrap_or_default().into()
+}
+
+/// Returns the keys that a file of this model may have besides the fields of a scenario.
+pub(crate) fn keys(root: &Node) -> Vec<&'static str> {
+    let model = model_name(root);
+    let own = homes(&model).take(2).flat_map(|(_, shape)| shape.members().into_owned());
+    Word::ALL.iter().map(|(_, name, _)| *name).chain(own.map(|field| field.name)).collect()
+}
+
+/// Removes the fields that `is_meant` selects.
+fn take_fields(root: &mut Node, is_meant: impl Fn(&str, &Node) -> bool) -> Vec<(Name, Node)> {
+    let Kind::Record(_, fields) = &mut root.kind else { return Vec::new() };
+    fields.extract_if(.., |(name, value)| is_meant(&name.text, value)).collect()
+}
+
+/// Moves each key to the one place that has it, and expands the short form of services. The common settings and the keys of
+/// clients stay, in a form that needs no shape.
+pub(super) fn lift(document: &mut Document) -> Result<(), ParseError> {
+    imply_model(document.root_mut())?;
+    let model = model_name(document.root());
+    let mut keys = take_fields(document.root_mut(), |name, _| FILE_SHAPE.member(name).is_none());
+    // A topology replaces the default link.
+    keys.sort_by_key(|(name, _)| name.text != "topology");
+    for (name, value) in keys {
+        let locate = |wrong: ParseError| wrong.within(&name.text);
+        let word = Word::of(&name.text).map(|(_, word)| (None, word.shape()));
+        let (path, shape) =
+            word.or(home_of(&model, &name.text).map(|(path, shape)| (Some(path), shape))).unzip();
+        let value = document.shaped(value, shape.unwrap_or(Shape::NOTHING)).map_err(locate)?;
+        match path.flatten().filter(|path| !path.starts_with("clients")) {
+            Some(path) => put(document.root_mut(), &steps_of(&path), value).map_err(locate)?,
+            None => push(document.root_mut(), name, value),
+        }
+    }
+    for (text, value) in services::expand(document)? {
+        push(document.root_mut(), Name { text, span: value.span }, value);
+    }
+    Ok(())
+}
+
+fn push(root: &mut Node, name: Name, value: Node) {
+    if let Kind::Record(_, fields) = &mut root.kind {
+        fields.push((name, value));
+    }
+}
+
+/// `services` implies the model, unless the file is one of Compose.
+fn imply_model(root: &mut Node) -> Result<(), ParseError> {
+    let Some(services) = root.field("services").filter(|_| root.field("model").is_none()) else {
+        return Ok(());
+    };
+    let is_container = |service: &Node| service.field("image").or(service.field("build")).is_some();
+    let graphs = registry::models().entries.iter().find(|model| has_entry_points(model.name));
+    let Some(model) = graphs.filter(|_| !crate::syntax::write::children(services).any(is_container)) else {
+        let advice =
+            "this is no scenario; for a Compose file, write one with `squall new app.yaml --from FILE`";
+        return Err(ParseError::new(advice).at(services.head()).within("services"));
+    };
+    let model = Node::built(&format!("{}()", model.name), services.head());
+    root.set("model", model);
+    Ok(())
+}
+
+fn put(root: &mut Node, path: &[Step], value: Node) -> Result<(), ParseError> {
+    refuse_twice(root, path, &value)?;
+    if path_text(path).starts_with("network.") && path != steps_of("network.topology") {
+        root.field_or("network", DEFAULT_NETWORK);
+    }
+    Change { path: path.to_vec(), value }.apply(root);
+    Ok(())
+}
+
+fn refuse_twice(root: &Node, path: &[Step], value: &Node) -> Result<(), ParseError> {
+    // A default has the span of the file's beginning.
+    match root.at(path).filter(|stated| stated.span != root.head()) {
+        Some(_) => {
+            Err(ParseError::new(format!("`{}` sets this too; keep one", path_text(path))).at(value.head()))
+        }
+        None => Ok(()),
+    }
+}
+
+/// The keys that [`lift`] has left at the top.
+pub(super) struct Settings {
+    words: Vec<(Name, Node)>,
+    of_clients: Vec<(Name, Node)>,
+}
+
+impl Settings {
+    /// Removes the keys from the tree, and adds the clients and the run that they need.
+    pub(super) fn take(root: &mut Node) -> Result<Settings, ParseError> {
+        let model = model_name(root);
+        let is_word = |name: &str, value: &Node| {
+            Word::of(name).is_some() && (FILE_SHAPE.member(name).is_none() || value.scalar().is_some())
+        };
+        let mut words = take_fields(root, is_word);
+        words.sort_by_key(|(name, _)| {
+            Word::of(&name.text).map(|(scope, word)| (!scope.is_empty(), word as usize))
+        });
+        let of_clients =
+            take_fields(root, |name, _| FILE_SHAPE.member(name).is_none() && home_of(&model, name).is_some());
+        let is_of_clients = |(name, _): &&(Name, Node)| {
+            matches!(Word::of(&name.text), Some(("", Word::Clients | Word::Load)))
+        };
+        if let Some((_, value)) = words.iter().find(is_of_clients).or(of_clients.first()) {
+            common::add_default_clients(root, value)?;
+        }
+        if !words.iter().any(|(name, _)| Word::of(&name.text) == Some(("", Word::Duration)))
+            && !model.is_empty()
+        {
+            root.field_or("run", "()").and_then(|run| run.field_or("duration", DEFAULT_DURATION));
+        }
+        Ok(Settings { words, of_clients })
+    }
+
+    /// Sets the values. The model's defaults that depend on them follow.
+    pub(super) fn apply(self, root: &mut Node) -> Result<(), ParseError> {
+        let before = (!self.words.is_empty()).then(|| root.clone());
+        let model = model_name(root);
+        for (name, value) in self.of_clients {
+            let (path, _) = home_of(&model, &name.text).expect("only such keys were taken");
+            let groups = root.field("clients").map_or(0, |clients| clients.items().len());
+            if groups == 0 {
+                return Err(ParseError::new("only a scenario with `clients` has this setting")
+                    .at(name.span)
+                    .within(name.text));
+            }
+            let paths =
+                (0..groups).map(|index| steps_of(&path.replacen("clients", &format!("clients[{index}]"), 1)));
+            paths.for_each(|path| Change { path, value: value.clone() }.apply(root));
+        }
+        for (name, value) in self.words {
+            set_word(root, &name, &value).map_err(|wrong| wrong.within(&name.text))?;
+        }
+        add_default_nodes(root, &model);
+        if let Some(before) = before {
+            let stated = root.clone();
+            let is_stated = |path: &[Step]| stated.at(path).is_some_and(|value| value.span != stated.head());
+            common::followers(&before, &stated, &is_stated).into_iter().for_each(|change| change.apply(root));
+        }
+        Ok(())
+    }
+}
+
+fn set_word(root: &mut Node, name: &Name, value: &Node) -> Result<(), ParseError> {
+    let (scope, word) = Word::of(&name.text).expect("only such keys were taken");
+    let no_part = || ParseError::new(format!("`{scope}` makes and gets no calls here")).at(name.span);
+    for change in common::changes(root, scope, word, value)?.ok_or_else(no_part)? {
+        if scope.is_empty() && matches!(word, Word::Nodes | Word::Replicas | Word::Duration) {
+            refuse_twice(root, &change.path, value)?;
+        }
+        change.apply(root);
+    }
+    Ok(())
+}
+
+/// A model whose nodes are all alike has as many as in its healthy scenario.
+fn add_default_nodes(root: &mut Node, model: &str) {
+    let path = steps_of("cluster.nodes");
+    if root.at(&path).is_none()
+        && common::nodes_path_of(root).as_ref() == Some(&path)
+        && !has_entry_points(model)
+        && let Some(nodes) = library::healthy(model).and_then(library::nodes)
+    {
+        let value = Node::of(&nodes, root.head());
+        Change { path, value }.apply(root);
+    }
+}
