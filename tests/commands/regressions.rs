@@ -117,6 +117,7 @@ fn a_printed_test_names_models_as_rust_does() {
         squall::models::Rumor,
         squall::models::Etcd,
         squall::models::Kafka,
+        squall::models::Memberlist,
         squall::models::Patroni,
         squall::models::RabbitMq,
         squall::models::Sentinel,

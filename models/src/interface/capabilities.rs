@@ -42,6 +42,8 @@ pub struct Capabilities<'a> {
     pub is_on_tcp: bool,
     /// No node uses the simulated disk.
     pub is_diskless: bool,
+    /// Work takes only the time that `cluster.processor` gives it.
+    pub has_no_own_work: bool,
     /// Several nodes lead at once, as those of a topic's partitions do.
     pub has_several_leaders: bool,
     /// Nodes answer reads with `Context::reply_list`.

@@ -82,7 +82,7 @@ pub(super) fn path_of(
         message,
         column: 1,
         width: name.chars().count(),
-        expected: (!lines.is_empty()).then(|| format!("one of{lines}")),
+        expected: (!lines.is_empty() && (candidates.len() > 1 || meant.is_none())).then(|| format!("one of{lines}")),
         help: Some(format!(
             "{}{}`{} explain path --of {}` lists all settings",
             meant

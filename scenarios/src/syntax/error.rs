@@ -256,6 +256,21 @@ impl ParseError {
         }
     }
 
+    /// Suggests a unit for a bare number in a field of times or shares. The error keeps its help.
+    pub(super) fn with_missing_unit(mut self, value: Option<&Node>, shape: Shape) -> ParseError {
+        let Some(Node { kind: Kind::Number(text), .. }) = value else { return self };
+        let is_random = shape.description().is_some_and(|own| super::distributions::is_distribution(&own));
+        let unit = match (shape.item(), self.0.path.first().map(String::as_str)) {
+            (Shape::Plain("Ratio", _), _) => "%",
+            (Shape::Plain("SimDuration", _), Some("duration" | "drain")) => "s",
+            (Shape::Plain("SimDuration", _), _) => "ms",
+            _ if is_random => "ms",
+            _ => return self,
+        };
+        self.0.correction = Some(Correction { typed: text.clone(), meant: format!("{text}{unit}") });
+        self
+    }
+
     /// Returns the steps of the error's field path, outermost first. Their byte ranges are not meaningful.
     pub(super) fn segments(&self) -> Vec<Segment> {
         let segment = |text: &String| {

@@ -234,6 +234,7 @@ impl Document {
             let shape_at = |path: &mut [_]| aliases::standardize_segments(path, Some(&self.root), self.shape);
             let mut path = problem.segments();
             let shape = shape_at(&mut path);
+            let problem = problem.with_missing_unit(self.root.at(&Vec::from_iter(path.iter().map(|own| own.step.clone()))), shape);
             path.pop();
             self.report(problem.with_unit(shape_at(&mut path)).with_standard_names(shape))
         })

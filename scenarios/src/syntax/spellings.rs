@@ -11,7 +11,10 @@ use crate::syntax::tree::{Kind, Node};
 
 /// Returns the value of `field` in Squall's spelling, if `node` has it in the product's.
 pub(super) fn translate(node: &Node, field: &Member) -> Option<Kind> {
-    let spelling = field.spelling?;
+    // A product's name may state the unit, as `linger_ms` does.
+    let has_unit = field.name.ends_with("_ms") || field.name.ends_with("_milliseconds");
+    let is_in_ms = has_unit && matches!(field.shape, Shape::Plain("u32", _));
+    let spelling = field.spelling.or(is_in_ms.then_some(Spelling::Milliseconds))?;
     let node = match &node.kind {
         Kind::Tuple(Some(name), items) if name.text == "Some" && items.len() == 1 => &items[0],
         _ => node,

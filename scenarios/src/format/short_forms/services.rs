@@ -6,7 +6,8 @@ use sim_core::{Describe as _, Distribution, Ratio};
 use super::common::{self, Word};
 use super::edges;
 use crate::format::schema::FILE_SHAPE;
-use crate::syntax::{Document, Kind, Node, ParseError, path_text};
+use crate::format::schema::load::has_entry_points;
+use crate::syntax::{Document, Kind, Name, Node, ParseError, path_text};
 
 /// The fields that stand for steps, in the order of those steps, each with its step.
 pub(super) const STEPS: [(&str, &str); 3] = [("work", "Work"), ("calls", "Call"), ("errors", "Fail")];
@@ -14,31 +15,18 @@ pub(super) const STEPS: [(&str, &str); 3] = [("work", "Work"), ("calls", "Call")
 /// The words that a service, the users or a call may have as a field.
 pub(super) const OF_CALLS: [Word; 2] = [Word::Retries, Word::Timeout];
 
-/// Replaces the short forms in a model's tree, but for the words of a whole service or the users. It returns those, each
-/// with a name such as `web.timeout`.
-pub(super) fn expand(document: &mut Document) -> Result<Vec<(String, Node)>, ParseError> {
-    let Some(model) = document.root().field("model").filter(|model| is_short(model)) else {
-        return Ok(Vec::new());
-    };
-    let (mut model, mut words) = (model.clone(), Vec::new());
+/// Replaces the short forms in a model's tree, but for the words of a whole service or the users.
+pub(super) fn expand(document: &mut Document) -> Result<(), ParseError> {
+    let Some(mut model) = document.root().field("model").filter(|model| is_short(model)).cloned() else { return Ok(()) };
     let name = model.name().unwrap_or_default().to_string();
     let path = ["model", &name, "users", "calls"];
     let Some(calls) = path.into_iter().try_fold(FILE_SHAPE, |shape, name| Some(shape.member(name)?.shape))
     else {
-        return Ok(Vec::new());
+        return Ok(());
     };
-    let mut take_words = |owner: &str, node: &mut Node| {
-        words.extend(
-            OF_CALLS
-                .iter()
-                .filter_map(|word| Some((format!("{owner}.{}", word.name()), node.take(word.name())?))),
-        );
-    };
-    model.field_mut("users").into_iter().for_each(|users| take_words("users", users));
     if let Some(Node { kind: Kind::Map(services), .. }) = model.field_mut("services") {
         for (key, service) in services {
             let key = key.as_text().unwrap_or_default();
-            take_words(key, service);
             expand_service(document, service, calls).map_err(|wrong| wrong.within(key).within("services"))?;
         }
     }
@@ -57,7 +45,24 @@ pub(super) fn expand(document: &mut Document) -> Result<Vec<(String, Node)>, Par
             call.node = root.entry(&call.path).map_or(call.node, |node| node.clone());
         }
     }
-    Ok(words)
+    Ok(())
+}
+
+/// Removes the words of whole services and of the users, and returns them with names such as `web.timeout`.
+pub(super) fn take_words(root: &mut Node) -> Vec<(Name, Node)> {
+    let mut words = Vec::new();
+    let mut take = |owner: &str, node: &mut Node| {
+        for word in OF_CALLS {
+            let name = |value: &Node| Name { text: format!("{owner}.{}", word.name()), span: value.span };
+            words.extend(node.take(word.name()).map(|value| (name(&value), value)));
+        }
+    };
+    let Some(model) = root.field_mut("model").filter(|model| model.name().is_some_and(has_entry_points)) else { return Vec::new() };
+    model.field_mut("users").into_iter().for_each(|users| take("users", users));
+    if let Some(Node { kind: Kind::Map(services), .. }) = model.field_mut("services") {
+        services.iter_mut().for_each(|(key, service)| take(key.as_text().unwrap_or_default(), service));
+    }
+    words
 }
 
 /// Returns whether a model's tree may have a short form, so that a long one need not be copied.

@@ -1,5 +1,7 @@
 //! Rewrites a user's file with all short forms, for `show` and `new`.
 
+use std::collections::BTreeMap;
+
 use sim_core::types::describe::Shape;
 
 use super::common::{self, Word};
@@ -10,7 +12,7 @@ use crate::format::presets;
 use crate::format::schema::load::has_entry_points;
 use crate::format::schema::{FILE_SHAPE, Scenario};
 use crate::format::teaching::scenario_document;
-use crate::syntax::write::{children_mut, pretty_print};
+use crate::syntax::write::{children_mut, on_one_line, pretty_print};
 use crate::syntax::{Kind, Name, Node, letters, lowercase_words, read_node, steps_of};
 
 /// Returns the shape of a key at the top of a file.
@@ -27,7 +29,7 @@ pub(crate) fn shortened(mut root: Node) -> Node {
         document.expand("faults", presets::lines).ok()?.read::<Scenario>().ok()
     };
     let Some(scenario) = read(&root) else { return root };
-    let steps: [&dyn Fn(&mut Node); 3] = [&|root| shorten_values(&scenario, root), &shorten_services, &lift];
+    let steps: [&dyn Fn(&mut Node); 4] = [&|root| shorten_values(&scenario, root), &shorten_services, &shorten_users, &lift];
     for step in steps {
         let mut shorter = root.clone();
         step(&mut shorter);
@@ -54,6 +56,22 @@ fn shorten_services(root: &mut Node) {
                 _ => fields.push((name, value)),
             }
         }
+    }
+}
+
+/// Replaces the users' calls by `timeout` and `retries`, if all calls have only those, with the same values.
+fn shorten_users(root: &mut Node) {
+    let Some(users) = root.field_mut("model").and_then(|model| model.field_mut("users")) else { return };
+    let without_callee = |call: &Node| {
+        let mut call = call.clone();
+        call.take("to");
+        (on_one_line(&call), call)
+    };
+    let calls: BTreeMap<String, Node> = users.field("calls").map_or(&[][..], Node::items).iter().map(without_callee).collect();
+    let mut words = calls.into_values().map(|mut call| take_all(&mut call, |field| Word::of(field).is_some()));
+    if let (Some(Some(words)), None) = (words.next(), words.next()) {
+        users.take("calls");
+        words.into_iter().for_each(|(name, value)| users.set(&name.text, value));
     }
 }
 

@@ -67,23 +67,38 @@ pub(super) fn lift(document: &mut Document) -> Result<(), ParseError> {
     imply_model(document.root_mut())?;
     let model = model_name(document.root());
     let mut keys = take_fields(document.root_mut(), |name, _| FILE_SHAPE.member(name).is_none());
-    // A topology replaces the default link.
-    keys.sort_by_key(|(name, _)| name.text != "topology");
+    // A topology replaces the default link, and a key such as `web.retries` needs its service.
+    keys.sort_by_key(|(name, _)| (name.text.contains('.'), name.text != "topology"));
     for (name, value) in keys {
         let locate = |wrong: ParseError| wrong.within(&name.text);
-        let word = Word::of(&name.text).map(|(_, word)| (None, word.shape()));
-        let (path, shape) =
-            word.or(home_of(&model, &name.text).map(|(path, shape)| (Some(path), shape))).unzip();
-        let value = document.shaped(value, shape.unwrap_or(Shape::NOTHING)).map_err(locate)?;
-        match path.flatten().filter(|path| !path.starts_with("clients")) {
-            Some(path) => put(document.root_mut(), &steps_of(&path), value).map_err(locate)?,
+        let (path, shape) = place_of(document.root(), &model, &name.text);
+        let value = document.shaped(value, shape).map_err(locate)?;
+        match path {
+            Some(path) => put(document.root_mut(), &path, value).map_err(locate)?,
             None => push(document.root_mut(), name, value),
         }
     }
-    for (text, value) in services::expand(document)? {
-        push(document.root_mut(), Name { text, span: value.span }, value);
+    services::expand(document)
+}
+
+/// Returns the path to which a key moves, if it does, and the shape of its value.
+fn place_of(root: &Node, model: &str, key: &str) -> (Option<Vec<Step>>, Shape) {
+    if let Some((part, field)) = key.rsplit_once('.') {
+        let above = if part == "users" { vec!["model", "users"] } else { vec!["model", "services", part] };
+        let steps = |names: &[&str]| Vec::from_iter(names.iter().map(|name| Step::Name(name.to_string())));
+        let exists = has_entry_points(model) && (part == "users" || root.at(&steps(&above)).is_some());
+        let owner = match shape_at(&format!("model.{model}.{}", above[1])) {
+            Shape::Map([_, service]) => *service,
+            users => users,
+        };
+        let shape = owner.member(field).map_or(Shape::NOTHING, |field| field.shape);
+        return (exists.then(|| steps(&[&above[..], &[field]].concat())), shape);
     }
-    Ok(())
+    match (Word::of(key), home_of(model, key)) {
+        (Some((_, word)), _) => (None, word.shape()),
+        (_, Some((path, shape))) => ((!path.starts_with("clients")).then(|| steps_of(&path)), shape),
+        _ => (None, Shape::NOTHING),
+    }
 }
 
 fn push(root: &mut Node, name: Name, value: Node) {
@@ -139,9 +154,10 @@ impl Settings {
     pub(super) fn take(root: &mut Node) -> Result<Settings, ParseError> {
         let model = model_name(root);
         let is_word = |name: &str, value: &Node| {
-            Word::of(name).is_some() && (FILE_SHAPE.member(name).is_none() || value.scalar().is_some())
+            matches!(Word::of(name), Some(("", _))) && (FILE_SHAPE.member(name).is_none() || value.scalar().is_some())
         };
         let mut words = take_fields(root, is_word);
+        words.extend(services::take_words(root));
         words.sort_by_key(|(name, _)| {
             Word::of(&name.text).map(|(scope, word)| (!scope.is_empty(), word as usize))
         });

@@ -1,7 +1,7 @@
 //! The facts of a scenario that give the words of a fault's line their meaning.
 
 use sim_core::faults::target::Names;
-use sim_core::{RoleClass, SimDuration};
+use sim_core::{ProcessorConfig, RoleClass, SimDuration};
 
 use crate::format::schema::Scenario;
 use crate::format::world_config::PEERS_MAX;
@@ -17,6 +17,8 @@ pub(super) struct Cast {
     /// Whether users have named the groups, so that a name means all of a group's nodes.
     pub(super) has_parts: bool,
     pub(super) has_several_leaders: bool,
+    /// Whether no node spends any time on its work.
+    pub(super) works_for_free: bool,
     /// The time of a fault that states none.
     pub(super) start: SimDuration,
     /// False if the scenario has an error that hides its names. Validation reports that error.
@@ -53,6 +55,7 @@ impl Cast {
             knows_roles: vocabulary.is_some() || capabilities.roles.is_some(),
             has_parts: capabilities.parts.is_some() || capabilities.external.is_some(),
             has_several_leaders: capabilities.has_several_leaders,
+            works_for_free: capabilities.has_no_own_work && scenario.cluster.processor == ProcessorConfig::default(),
             start: third.max(scenario.model.faults_from().map(|(_, from)| from).unwrap_or_default()),
             is_complete,
         }

@@ -26,7 +26,7 @@ struct Times {
 pub(super) fn line(text: &str, cast: &Cast) -> Result<PlannedFault, ParseError> {
     let spaced = text.replace('|', " | ").replace(',', " ");
     let words: Vec<&str> = spaced.split_whitespace().collect();
-    let Some((verb, sample, length)) = verbs::find(&words) else { return Err(unknown_verb(&words)) };
+    let Some((verb, sample, length)) = verbs::find(&words) else { return Err(unknown_verb(&words, cast)) };
     // `from` begins a time only if one follows.
     let is_clause = |index: &usize| {
         let is_time = || words.get(index + 1).is_some_and(|next| next.starts_with(char::is_numeric));
@@ -40,6 +40,12 @@ pub(super) fn line(text: &str, cast: &Cast) -> Result<PlannedFault, ParseError> 
     } else {
         let missing = || verbs::missing_amount(verb, sample, &words[..end].join(" "));
         let fault = verbs::read(verb, &mut rest).ok_or_else(missing)?;
+        if let Fault::Slow { factor, extra: SimDuration::ZERO } = fault
+            && cast.works_for_free
+        {
+            let problem = ParseError::new("work takes no time in this scenario, so a factor changes nothing; add a time to each step");
+            return Err(problem.correcting(&format!("{factor}x"), "1ms"));
+        }
         (whom::read(&rest.0, cast)?.unwrap_or_else(|| default_target(&fault)), fault)
     };
     planned(times, target, fault, cast)
@@ -54,7 +60,7 @@ pub(super) fn default_target(fault: &Fault) -> Target {
     }
 }
 
-fn unknown_verb(words: &[&str]) -> ParseError {
+fn unknown_verb(words: &[&str], cast: &Cast) -> ParseError {
     let typed = words.first().copied().unwrap_or_default();
     let verbs = || VERBS.iter().map(|verb| verb.name);
     let plans = PRESETS.iter().map(|plan| plan.name).filter(|_| words.len() == 1);
@@ -66,7 +72,8 @@ fn unknown_verb(words: &[&str]) -> ParseError {
     match (nearest(typed, verbs().chain(plans)), later) {
         (Some(meant), _) => problem.correcting(typed, meant),
         (None, Some((start, (verb, _, length)))) => {
-            let meant = [&[verb], &words[..start]].concat();
+            let whom = if whom::read(&words[..start], cast).is_ok() { &words[..start] } else { &[] };
+            let meant = [&[verb], whom].concat();
             problem.correcting(&words[..start + length].join(" "), &meant.join(" "))
         }
         (None, None) => problem,
