@@ -8,6 +8,7 @@ use std::{env, fs, io};
 fn main() -> io::Result<()> {
     embed("library")?;
     embed("comparisons")?;
+    metric_synonyms()?;
     println!("cargo::rustc-env=SQUALL_SOURCES={:016x}", sources()?);
     Ok(())
 }
@@ -75,6 +76,23 @@ fn embed(folder: &str) -> io::Result<()> {
     }
     code.push(']');
     fs::write(PathBuf::from(variable("OUT_DIR")).join(format!("{folder}.rs")), code)
+}
+
+/// Generates the list of the glossary's names for metrics. The page's engine reads scenarios, and is too small for the
+/// whole glossary.
+fn metric_synonyms() -> io::Result<()> {
+    let path = PathBuf::from(variable("CARGO_MANIFEST_DIR")).join("src/catalog/glossary/terms.ron");
+    println!("cargo::rerun-if-changed={}", path.display());
+    let mut code = String::from("&[\n");
+    for line in fs::read_to_string(path)?.lines() {
+        let Some((names, rest)) = line.split_once(" metric: \"") else { continue };
+        let metric = rest.split('"').next().unwrap_or_default();
+        for name in names.split('"').skip(1).step_by(2) {
+            writeln!(code, "    ({name:?}, {metric:?}),").map_err(io::Error::other)?;
+        }
+    }
+    code.push(']');
+    fs::write(PathBuf::from(variable("OUT_DIR")).join("metric_synonyms.rs"), code)
 }
 
 #[expect(

@@ -5,8 +5,8 @@
 pub use models::interface::spans::SpanKind;
 pub use models::interface::surviving_writes::{Acknowledged, SurvivingWrites, WriteId};
 pub use models::interface::{
-    Cluster, Contents, Delays, DiskView, Knob, Model, NodeState, ObservedAt, ReplicaState, Replicas,
-    StateView,
+    Cluster, CommonQuantity, Contents, Delays, DiskView, Knob, Model, NodeState, ObservedAt, ReplicaState,
+    Replicas, StateView,
 };
 #[doc(no_inline)] // The default parameter of `Wal`, and its bound.
 pub use models::kit::wal::lazy_record::{NoRecord, Record};

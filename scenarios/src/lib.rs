@@ -18,6 +18,7 @@ pub mod catalog;
 pub mod explore;
 pub mod exports;
 pub mod format;
+pub mod metrics;
 pub mod resolve;
 pub mod runner;
 pub mod syntax;

@@ -7,6 +7,7 @@ mod graph;
 mod ignored;
 mod library;
 mod metric_laws;
+mod metric_words;
 mod mutations;
 mod objectives;
 mod old_defaults;

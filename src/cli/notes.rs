@@ -24,7 +24,10 @@ pub fn dropped_in(manifest: &RunManifest) {
 /// Prints what a study has added to its options.
 pub fn completion(completion: Completion<'_>) {
     match completion {
-        Completion::Metric { typed, full } => say!("squall: {typed} is {full}"),
+        Completion::Metric { typed, full, definition } if typed == full => {
+            say!("squall: {typed}: {definition}")
+        }
+        Completion::Metric { typed, full, definition } => say!("squall: {typed} is {full}: {definition}"),
         Completion::Check { addition, scenario } => {
             let place = scenario.map_or(String::new(), |name| format!(" to {name}"));
             say!("squall: adding the check{place}, as with --set {}", quoted(addition));

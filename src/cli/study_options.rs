@@ -28,15 +28,15 @@ pub struct CompareOptions {
     /// and packet loss. Gates apply there too
     #[arg(long)]
     pub bad_days: bool,
-    /// Metrics to compare, or checks for their failure rates; write least:NAME (lower is better) or most:NAME (higher is
-    /// better) if squall does not know which is better [default: the comparison's, else a summary of all]
+    /// Metrics to compare, as in write_p99,errors,messages; the name of a check gives its failure rate. least:NAME or
+    /// most:NAME says which way is better [default: the comparison's, else those of --require, else a summary]
     #[arg(long, value_name = "NAME", value_delimiter = ',', add = crate::cli::complete::metrics())]
     pub metric: Vec<String>,
-    /// Bound that the recommended candidate must meet, as in availability>=99.9%; repeatable. The first --metric ranks
-    /// the candidates that meet every bound
+    /// Bound that the recommended candidate must meet, as in 'p99 < 500ms' or 'availability >= 99.9%'; repeatable. The
+    /// first metric ranks the candidates that meet every bound
     #[arg(long = "require", value_name = "METRIC<BOUND", add = crate::cli::complete::metrics())]
     pub require: Vec<Requirement>,
-    /// Largest regression allowed from the baseline, as in latency_ms_p99<=+5% or availability>=-0.001; repeatable.
+    /// Largest regression allowed from the baseline, as in 'p99 <= +5%' or 'throughput >= -2%'; repeatable.
     /// Adds seeds until it is decided, and exits 0 only if it passes
     #[arg(long = "gate", value_name = "METRIC<=+BOUND", add = crate::cli::complete::metrics())]
     pub gate: Vec<Gate>,
@@ -76,11 +76,12 @@ pub struct SweepOptions {
     /// Random seed for sampling the Latin hypercube
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub design_seed: u64,
-    /// Metrics to draw; the name of a check gives its failure rate. Without --minimize or --maximize, least:NAME also
-    /// minimizes that metric and most:NAME maximizes it
+    /// Metrics to draw, as in write_p99,downtime,messages; the name of a check gives its failure rate. least:NAME also
+    /// minimizes that metric, and most:NAME maximizes it
     #[arg(long, value_name = "NAME", value_delimiter = ',')]
     pub metric: Vec<String>,
-    /// Search for the value of the first --vary at which CHECK begins to fail [default: the check in --metric, else any]
+    /// Search for the value of the first --vary at which a check or a bound such as 'p99 < 80ms' begins to fail
+    /// [default: the check in --metric, else any]
     #[arg(long, value_name = "CHECK", conflicts_with_all = ["latin", "halving", "confirm"])]
     pub threshold: Option<Option<String>>,
     /// Relative precision of --threshold
@@ -92,7 +93,7 @@ pub struct SweepOptions {
     /// Metric to maximize
     #[arg(long, value_name = "NAME")]
     pub maximize: Option<String>,
-    /// Bound that the mean of a metric must meet, as in latency_ms_p99<200 or availability>=99.9%; repeatable
+    /// Bound that the mean of a metric must meet, as in 'p99 < 200ms' or 'availability >= 99.9%'; repeatable
     #[arg(long = "require", value_name = "METRIC<BOUND", add = crate::cli::complete::metrics())]
     pub require: Vec<Requirement>,
     /// Two metrics for a Pareto front; write least:NAME (lower is better) or most:NAME (higher is better) if squall
@@ -117,7 +118,7 @@ pub struct SweepOptions {
 /// The question of a study of capacity.
 #[derive(Debug, Args)]
 pub struct CapacityOptions {
-    /// The objective, as in latency_ms_p99<=300ms or availability>=99.9%; repeatable [default: the scenario's checks
+    /// The objective, as in 'p99 <= 300ms' or 'availability >= 99.9%'; repeatable [default: the scenario's checks
     /// Objective, Available and Latency]
     #[arg(long, value_name = "METRIC<BOUND", add = crate::cli::complete::metrics())]
     pub require: Vec<Requirement>,

@@ -341,6 +341,7 @@ fn merge_comparison(
         looks: Looks::default(),
         part: SeedShard::WHOLE,
         margin: comparison.margin.unwrap_or(MARGIN),
+        typed_names: Default::default(),
     };
     let mut worlds = plan.empty_table();
     worlds.add(collector.runs(&job.hashes, |part| plan.seeds_of(part, plan.seeds.clone()))?);

@@ -3,11 +3,13 @@
 use std::fmt;
 
 use scenarios::explore;
+use scenarios::format::schema::Scenario;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::Outcome;
 
 /// The result of [`Sim::run`](super::Sim::run).
 pub struct Run {
+    scenario: Scenario,
     outcome: Outcome,
     caveats: Vec<String>,
 }
@@ -20,7 +22,11 @@ pub struct Exploration {
 
 impl Run {
     pub(super) fn of(loaded: &ValidScenario, outcome: Outcome) -> Run {
-        Run { caveats: outcome.caveat_sentences(&loaded.scenario), outcome }
+        Run {
+            caveats: outcome.caveat_sentences(&loaded.scenario),
+            scenario: loaded.scenario.clone(),
+            outcome,
+        }
     }
 
     /// Returns whether the verdicts are those that the scenario expects.
@@ -43,10 +49,12 @@ impl Run {
             .map(|check| (check.name.as_str(), check.verdict.word(), check.detail.as_str()))
     }
 
-    /// Returns a metric, if the run has it. `squall list metrics` has the names.
+    /// Returns a metric, such as `write_p99`, if the run has it. `squall list metrics` has the words. The counters of
+    /// services and `agreed_ms` require an entry in the scenario's `metrics`.
     #[must_use]
     pub fn metric(&self, name: &str) -> Option<f64> {
-        self.outcome.metrics.get(name).copied()
+        let words = self.scenario.metric_words().with_seen(self.outcome.metrics.keys().cloned().collect());
+        self.outcome.metric(&self.scenario, &words.resolve(name).ok()?)
     }
 
     /// Returns the facts that limit the verdicts and the metrics.

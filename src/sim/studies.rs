@@ -150,7 +150,7 @@ impl Sim {
         let (options, overrides) = self.parse::<CapacityOptions>("capacity", words)?;
         let mut request = options.request(self.scenario.clone(), overrides);
         request.seeds = self.study_seeds(request.seeds)?;
-        let study = capacity::Study::new(request).map_err(Error::of)?;
+        let study = capacity::Study::new(request, &|_| {}).map_err(Error::of)?;
         determinism_guard::sample(&[&study.loaded], study.seeds.start).map_err(Error::of)?;
         let control = capacity::Control {
             jobs: options.jobs,

@@ -62,6 +62,7 @@ impl Case {
             looks: Looks::default(),
             part: SeedShard::WHOLE,
             margin: MARGIN,
+            typed_names: Default::default(),
         };
         let (found, _) = plan.run(&mut Campaign::new(0, &(), &AtomicBool::new(false)));
         found.metrics[self.metric].clone()

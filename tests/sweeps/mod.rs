@@ -5,6 +5,7 @@ mod counts;
 mod determinism;
 mod duplicates;
 mod knobs;
+mod metric_names;
 mod museum;
 mod notations;
 mod sample;

@@ -116,7 +116,7 @@ fn grouped(done: &[TimedOp], count: usize, group_of: impl Fn(&TimedOp) -> u32) -
     groups
 }
 
-fn mean_ms(latencies: &[u64]) -> f64 {
+pub(super) fn mean_ms(latencies: &[u64]) -> f64 {
     match latencies.iter().map(|ns| u128::from(*ns)).sum::<u128>() {
         sum if sum >= u128::from(UNBOUNDED.0) && latencies.contains(&UNBOUNDED.0) => f64::INFINITY,
         sum => sum as f64 / latencies.len() as f64 / 1e6,

@@ -13,6 +13,7 @@ pub mod gossip;
 mod latency;
 pub mod maelstrom;
 pub mod messaging;
+pub mod on_request;
 mod past_faults;
 mod phases;
 pub mod replicas;
@@ -162,6 +163,11 @@ pub const METRICS: &[MetricDescriptor] = &descriptor::flat::<COUNT>(&DECLARED);
 /// the others.
 #[must_use]
 pub fn descriptor(name: &str) -> Option<&'static MetricDescriptor> {
+    routine(name).or_else(|| on_request::descriptor(name))
+}
+
+/// Like [`descriptor`], without the metrics that only a request brings about.
+fn routine(name: &str) -> Option<&'static MetricDescriptor> {
     let exact = all().find(|metric| metric.name == name);
     let of_client = || METRICS.iter().find(|metric| metric.matches_client(name));
     exact.or_else(of_client).or_else(|| all().find(|metric| metric.matches(name)))
@@ -170,7 +176,7 @@ pub fn descriptor(name: &str) -> Option<&'static MetricDescriptor> {
 /// Returns the declared name of a metric, such as `failures_<edge>`, and the part of `name` that stands for `<…>`.
 #[must_use]
 pub fn family(name: &str) -> Option<(&'static str, &str)> {
-    let metric = descriptor(name)?;
+    let metric = routine(name)?;
     Some((metric.name, metric.variable_part(name)?))
 }
 

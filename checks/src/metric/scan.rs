@@ -36,7 +36,7 @@ pub(super) struct TimedOp {
 }
 
 /// Returns the kind of a call, as used in metric names. Calls to a service graph are distinguished by method number.
-fn kind(call: &Call) -> &'static str {
+pub(super) fn kind(call: &Call) -> &'static str {
     const INVOKED: [&str; 8] =
         ["invoke0", "invoke1", "invoke2", "invoke3", "invoke4", "invoke5", "invoke6", "invoke7"];
     match call {

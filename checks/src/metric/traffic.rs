@@ -16,7 +16,7 @@ const MEASURE: Quantity = Quantity::new(Kind::Recorded, Unit::OfMeasure);
 const FAULTS: Quantity = Quantity::new(Kind::Faults, Unit::Count);
 
 pub(super) const METRICS: &[Declared] = &[
-    MARKS.neutral("mark_<name>", "number of occurrences of a mark, in `compare` and `sweep`"),
+    MARKS.neutral("mark_<name>", "number of occurrences of a mark"),
     MESSAGES.less("messages", "messages sent, including requests and replies"),
     MESSAGE_RATIO.less("messages_per_operation", "messages per successful operation"),
     BYTES.less("bytes_per_operation", "bytes per successful operation"),

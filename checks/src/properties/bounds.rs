@@ -11,13 +11,30 @@ use crate::metric::{Metrics, Phases, downtime, resolution, unreached_share};
 use crate::properties::{DetailedVerdict, depends_on_unfinished};
 use crate::verdict::{self, Verdict, nothing_to_check, unknown};
 
+/// The end of a range that has a bound only on its other side. Files cannot hold an infinite number.
+pub const OPEN_END: f64 = 1e15;
+
 fn fail(anomaly: &str, headline: String) -> DetailedVerdict {
     verdict::fail(anomaly, headline, Vec::new())
 }
 
+/// Formats an end of a range. A strict bound is the number next to a round one.
+fn limit(end: f64) -> String {
+    let text = trimmed(end, 5);
+    match text.parse::<f64>() {
+        Ok(round) if round == end.next_up() => format!("under {text}"),
+        Ok(round) if round == end.next_down() => format!("over {text}"),
+        _ => text,
+    }
+}
+
 fn within(what: &str, found: f64, (lower, upper): (f64, f64)) -> DetailedVerdict {
-    let line =
-        format!("{what}: {} (required: {} to {})", trimmed(found, 5), trimmed(lower, 5), trimmed(upper, 5));
+    let required = match (lower == -OPEN_END, upper == OPEN_END) {
+        (true, false) => format!("up to {}", limit(upper)),
+        (false, true) => format!("{} or more", limit(lower)),
+        _ => format!("{} to {}", limit(lower), limit(upper)),
+    };
+    let line = format!("{what}: {} (required: {required})", trimmed(found, 5));
     if (lower..=upper).contains(&found) { (Verdict::Pass, line) } else { fail("out of bounds", line) }
 }
 

@@ -13,7 +13,7 @@ use sim_core::policy::backoff::Backoff;
 use sim_core::{Call, ConfigError, Context, Describe, Node, NodeGroup, Peer, SimDuration};
 
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
-use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, CommonQuantity, Model, NodeState, StateView, Vocabulary};
 
 /// Contention for one row under optimistic concurrency.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
@@ -95,6 +95,10 @@ impl Model for Contention {
 
     const NAME: &'static str = "Contention";
     const SUMMARY: &'static str = "many writers of one row under optimistic concurrency, with a backoff";
+
+    fn quantities(&self) -> &'static [(CommonQuantity, &'static str)] {
+        &[]
+    }
 
     const WORDS: Option<Vocabulary> = Some(Vocabulary {
         roles: &[],

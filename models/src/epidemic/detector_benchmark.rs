@@ -13,7 +13,7 @@ use sim_core::{Call, ConfigError, Context, Describe, Node, NodeGroup, Peer, SimD
 use crate::interface::capabilities::diskless;
 use crate::interface::facts::{Beliefs, Heartbeats};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
-use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, CommonQuantity, Model, NodeState, StateView, Vocabulary};
 use crate::kit::detector::{Detector, PeerMonitor};
 
 /// A benchmark for failure detectors: nodes in a ring send heartbeats and monitor each other.
@@ -173,6 +173,10 @@ impl Model for Detectors {
     const NAME: &'static str = "Detectors";
     const SUMMARY: &'static str =
         "a heartbeat ring that benchmarks failure detectors: timeout, phi accrual, NFD-S, NFD-E";
+
+    fn quantities(&self) -> &'static [(CommonQuantity, &'static str)] {
+        &[(CommonQuantity::DetectionTime, "first_suspicion_ms")]
+    }
 
     const WORDS: Option<Vocabulary> =
         Some(Vocabulary { roles: &[], marks: &["suspected", "trusted again"], messages: &["heartbeat"] });

@@ -4,6 +4,7 @@
 //! Built-in models and models in other crates implement the same trait. Most of its members have defaults.
 
 pub mod capabilities;
+mod common_quantity;
 pub mod deadlock;
 pub mod exchanges;
 pub mod external;
@@ -32,6 +33,7 @@ use sim_core::{
 
 pub use sim_core::Vocabulary;
 
+pub use common_quantity::CommonQuantity;
 use hooks::ModelHooks;
 pub use knob::Knob;
 pub use node_count::NodeCount;
@@ -197,6 +199,16 @@ pub trait Model:
     }
 
     // Checks and metrics
+
+    /// Names the metric that measures each common quantity, so that `--metric lag` works as in every other model. A name
+    /// may be that of a custom metric, a mark (`mark_NAME`) or a measure (`measure_NAME_max`). Squall refuses a quantity
+    /// that the list lacks.
+    ///
+    /// Leave out the messages and the quantities of the clients' operations, from availability to downtime. Squall
+    /// measures those alike in all models. Default: [`CommonQuantity::OF_STORE`].
+    fn quantities(&self) -> &'static [(CommonQuantity, &'static str)] {
+        CommonQuantity::OF_STORE
+    }
 
     /// Creates the invariant checker for one run.
     fn invariants(&self, cluster: &Cluster) -> Self::Invariants {

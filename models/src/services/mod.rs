@@ -44,7 +44,7 @@ use crate::interface::exchanges::{Exchanges, Turn, Wait};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::spans::{SpanKind, TraceDetails};
 use crate::interface::surviving_writes::SurvivingWrites;
-use crate::interface::{Cluster, Delays, Model, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, CommonQuantity, Delays, Model, NodeState, StateView, Vocabulary};
 use messages::vocabulary;
 use node::ServiceNode;
 use plan::names::intern;
@@ -62,6 +62,15 @@ impl Model for Service {
     const VALUES: bool = false;
     const SUMMARY: &'static str =
         "a graph of services with queues, policies and balancers; RED, USE and traces are measured";
+
+    fn quantities(&self) -> &'static [(CommonQuantity, &'static str)] {
+        &[
+            (CommonQuantity::LostWrites, "lost_writes"),
+            (CommonQuantity::Duplicates, "mark_effect repeated"),
+            (CommonQuantity::Lag, "lag_max"),
+        ]
+    }
+
     const WORDS: Option<Vocabulary> = Some(vocabulary::WORDS);
     const HOOKS: ModelHooks<Self> = ModelHooks {
         capabilities: Self::capabilities,

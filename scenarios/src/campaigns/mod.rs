@@ -39,7 +39,8 @@ use log::Log;
 use manifest::RunManifest;
 use seeds::Seeds;
 
-pub use run_summary::{MARK_PREFIX, RunKey, RunSummary, RunTable};
+pub use checks::metric::on_request::MARK_PREFIX;
+pub use run_summary::{RunKey, RunSummary, RunTable};
 
 /// One side of a comparison, or one point of a sweep.
 #[derive(Clone, Debug)]

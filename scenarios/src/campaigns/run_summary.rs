@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use checks::metric;
 use checks::metric::failure_rate::FailureRate;
+use checks::metric::on_request::MARK_PREFIX;
 use checks::metric::served::{Aspect, Served};
 use checks::verdict::Verdict;
 use serde::{Deserialize, Serialize};
@@ -15,9 +16,6 @@ use crate::format::check_name;
 use crate::format::limits::CHECK;
 use crate::runner::Outcome;
 use crate::runner::caveats::Caveat;
-
-/// Prefix of the metrics that count marks (named events that a model reports).
-pub const MARK_PREFIX: &str = "mark_";
 
 /// Identifies a run by seed and candidate. Sorts by seed first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -173,10 +171,8 @@ pub const AVAILABILITY: &str = "availability";
 
 /// Returns a metric that is `stored`, or an error rate that follows from one.
 pub fn value_of(metric: &str, stored: impl Fn(&str) -> Option<f64>) -> Option<f64> {
-    match metric.strip_prefix(ERROR_RATE) {
-        Some(part) => stored(&format!("{AVAILABILITY}{part}")).map(|availability| 1.0 - availability),
-        None => stored(metric),
-    }
+    let availability = || stored(&format!("{AVAILABILITY}{}", metric.strip_prefix(ERROR_RATE)?));
+    stored(metric).or_else(|| Some(1.0 - availability()?))
 }
 
 /// Returns a metric that only studies measure.

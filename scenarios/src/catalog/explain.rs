@@ -2,7 +2,6 @@
 //! each match.
 
 use checks::consistency::anomalies;
-use checks::metric;
 use checks::query::{CATALOGUE, MAELSTROM_WORKLOADS};
 use indexmap::IndexSet;
 use sim_core::Describe as _;
@@ -163,10 +162,7 @@ fn explain_thing(name: &str) -> Result<String, Vec<String>> {
 /// Describes the matches for `name` among metrics, violations, history models, fault presets and model vocabularies.
 fn explain_from_tables(name: &str) -> Vec<String> {
     let mut sections = Vec::new();
-    if let Some(metric) = metric::descriptor(name) {
-        let declared = metric::quantity(name).map(|quantity| format!("\n\n{quantity}")).unwrap_or_default();
-        sections.push(format!("metric {}: {}{declared}", metric.name, metric.text));
-    }
+    sections.extend(crate::metrics::explain(name));
     if let Some(about) = anomalies::describe_anomaly(name) {
         sections.push(format!("violation \"{name}\": {about}."));
     }

@@ -39,7 +39,7 @@ const WARNINGS: [&str; 8] = [
 /// The metrics that a summary shows by default: those that the scenario's checks or the "Look for" hint of its header
 /// comment name, and those in `WARNINGS` and `HEADLINES`.
 pub struct MainMetrics {
-    /// The metrics and marks that the checks name.
+    /// The metrics and marks that the checks or `metrics` name.
     checked: Vec<String>,
     look_for: String,
 }
@@ -54,7 +54,8 @@ impl MainMetrics {
             | CheckSpec::Sometimes(name) => Some(name.clone()),
             _ => None,
         };
-        let checked = loaded.scenario.all_checks().filter_map(subject).collect();
+        let checked =
+            loaded.scenario.all_checks().filter_map(subject).chain(loaded.scenario.metrics.clone()).collect();
         MainMetrics { checked, look_for: loaded.opening().look_for }
     }
 

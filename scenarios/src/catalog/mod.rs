@@ -14,7 +14,6 @@ mod tests;
 mod types;
 mod vocabulary;
 
-use checks::metric;
 use checks::query::{CATALOGUE, MAELSTROM_WORKLOADS};
 use sim_core::faults::Fault;
 use sim_core::types::describe::Shape;
@@ -122,7 +121,9 @@ pub fn list(kind: Kind) -> Vec<Item> {
             let about = |name: &str| library::about(name).unwrap_or_default();
             library::comparisons().into_iter().map(|name| item(name, about(name))).collect::<Vec<_>>()
         }
-        Kind::Metrics => metric::all().map(|metric| item(metric.name, metric.text)).collect::<Vec<_>>(),
+        Kind::Metrics => {
+            crate::metrics::listing().into_iter().map(|(name, about)| item(name, about)).collect()
+        }
         Kind::Fields => {
             let all = types::fields(FILE_SHAPE).into_iter();
             all.map(|(path, field)| item(path, first_sentence(field.text))).collect::<Vec<_>>()

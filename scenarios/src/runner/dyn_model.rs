@@ -7,7 +7,7 @@ use models::interface::external::External;
 use models::interface::progress::Promise;
 use models::interface::runnable::Runnable;
 use models::interface::spans::SpanKind;
-use models::interface::{Cluster, Delays, Knob, Model};
+use models::interface::{Cluster, CommonQuantity, Delays, Knob, Model};
 use sim_core::clients::ClientConfig;
 use sim_core::records::audit::Contract;
 use sim_core::records::terminology::MethodNames;
@@ -76,6 +76,9 @@ impl<M: Model> AnyModel for M {
     }
     fn capabilities(&self) -> Capabilities<'_> {
         capabilities_of(self)
+    }
+    fn quantities(&self) -> &'static [(CommonQuantity, &'static str)] {
+        Model::quantities(self)
     }
     fn planned(&self) -> Vec<(String, SimDuration, SimDuration)> {
         Model::planned(self)

@@ -150,10 +150,14 @@ impl Outcome {
 
     fn of_whole_run(loaded: &ValidScenario, mut record: Record, options: &RunOptions) -> Outcome {
         let scenario = &loaded.scenario;
-        let Measured { mut metrics, upper_bounds, unfinished } =
+        let mut measured =
             metric::measure(&record, &verdicts::phases(scenario), verdicts::load_interval(scenario));
-        metrics.retain(|name, _| scenario.has_metric(name));
+        measured.metrics.retain(|name, _| scenario.has_metric(name));
         record.expand_last_reads();
+        for name in scenario.requested_metrics() {
+            measure_on_request(scenario, &record, name, &mut measured);
+        }
+        let Measured { metrics, upper_bounds, unfinished } = measured;
         let mut caveats = caveats::of_run(scenario, &record, unfinished);
         if options.unchecked {
             return Outcome {
@@ -182,6 +186,16 @@ impl Outcome {
         }
         let (as_expected, untested) = verdicts::rule::judge(scenario, &loaded.expects(), &checks, lacking);
         Outcome { record, checks, metrics, as_expected, untested, upper_bounds, caveats }
+    }
+
+    /// Returns a metric by its full name, and measures it now if the scenario did not ask for it.
+    #[must_use]
+    pub fn metric(&self, scenario: &Scenario, name: &str) -> Option<f64> {
+        let mut measured = Measured { metrics: self.metrics.clone(), ..Measured::default() };
+        if !self.metrics.is_empty() {
+            measure_on_request(scenario, &self.record, name, &mut measured);
+        }
+        measured.metrics.get(name).copied()
     }
 
     fn of_panic(loaded: &ValidScenario, record: Record, panic: &Panic) -> Outcome {
@@ -330,6 +344,13 @@ impl Outcome {
                 SteadyState::Drifting => Value::Bool(false),
             }),
         })
+    }
+}
+
+fn measure_on_request(scenario: &Scenario, record: &Record, name: &str, measured: &mut Measured) {
+    if scenario.may_measure(name) {
+        let load = verdicts::load_interval(scenario);
+        metric::on_request::measure(name, record, &verdicts::phases(scenario), &load, measured);
     }
 }
 

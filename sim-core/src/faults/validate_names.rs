@@ -94,6 +94,12 @@ impl Vocabulary {
     pub fn check_mark(&self, path: &str, name: &str) -> Result<(), InvalidSetting> {
         require_known(path, name, "makes the mark", self.marks.iter().chain(&CLIENT_MARKS))
     }
+
+    /// Returns the marks of the nodes and of the clients.
+    #[doc(hidden)]
+    pub fn all_marks(self) -> impl Iterator<Item = &'static str> {
+        self.marks.iter().copied().chain(CLIENT_MARKS)
+    }
 }
 
 fn require_known<'a>(

@@ -43,7 +43,8 @@ pub struct CapacityArgs {
 
 /// Runs `squall capacity`. Exits with 1 if no load meets the objective without a failure, or that capacity is unknown.
 pub fn capacity(args: &CapacityArgs) -> Result<ExitCode, CliError> {
-    let study = Study::new(args.options.request(args.scenario.scenario.clone(), args.scenario.set.clone()))?;
+    let request = args.options.request(args.scenario.scenario.clone(), args.scenario.set.clone());
+    let study = Study::new(request, &crate::cli::notes::completion)?;
     let folder = folder::open(args.out.as_deref(), Contents::Study("capacity.json"))?;
     let log = folder.as_ref().map(|folder| Log::open(folder, LOG)).transpose()?;
     log.iter().zip(&folder).for_each(|(log, folder)| campaign::announce_stored(log, folder, &|_| true));

@@ -99,6 +99,7 @@ impl Study {
             precision: None,
             part: SeedShard::WHOLE,
             margin: MARGIN,
+            typed_names: Default::default(),
         };
         Ok(Study { needs, designs, plan })
     }

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use checks::metric;
 use checks::metric::availability::in_flight::is_open;
 use checks::metric::declaration::Kind;
+use checks::metric::on_request::{Figure, Selection, Statistic};
 use checks::metric::served::{Aspect, Percentile, Waits, entry_point};
 use scenarios::campaigns::run_summary::{AVAILABILITY, ERROR_RATE};
 use scenarios::format::schema::CheckSpec;
@@ -120,7 +121,8 @@ impl Miss {
             Miss::Degraded => *name == Aspect::FullReplies.metric(Some(entry_point)),
             Miss::Slower(_) => {
                 matches!(metric::kind(name), Some(Kind::Latency | Kind::Wait))
-                    && metric::family(name).is_some_and(|(_, part)| part == entry_point)
+                    && (metric::family(name).is_some_and(|(_, part)| part == entry_point)
+                        || Selection::parse(name).is_some_and(|own| own.whom.as_deref() == Some(entry_point)))
             }
         }
     }
@@ -132,6 +134,16 @@ impl Miss {
             Miss::Slower(limit) => waits.get(entry) > limit,
         }
     }
+}
+
+/// Returns the share of all operations above the percentile that a metric takes of their latencies or waits.
+fn tail_of(name: &str) -> Option<f64> {
+    Percentile::of_metric(name).map(Percentile::tail).or_else(|| match Selection::parse(name)? {
+        Selection { figure: Figure::Latency(rank @ Statistic::Percentile(_)), whom: None, when: None } => {
+            Some(1.0 - rank.share()?)
+        }
+        _ => None,
+    })
 }
 
 /// Returns a number that a Poisson count with this mean rarely exceeds.
@@ -148,7 +160,7 @@ fn stated(bounds: &[Requirement], checks: &[CheckSpec]) -> Vec<(Miss, f64)> {
             (AVAILABILITY, false) => Some((Miss::Failure, 1.0 - bound)),
             (name, false) if name == Aspect::FullReplies.metric(None) => Some((Miss::Degraded, 1.0 - bound)),
             (ERROR_RATE, true) => Some((Miss::Failure, *bound)),
-            (name, true) => Percentile::of_metric(name).map(Percentile::tail).map(slower),
+            (name, true) => tail_of(name).map(slower),
             _ => None,
         });
     }

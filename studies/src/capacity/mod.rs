@@ -41,6 +41,7 @@ use sim_core::SimDuration;
 
 use crate::bad_days::{self, BadDay};
 use crate::options::goal::Requirement;
+use crate::options::metric_names::{Completion, Resolver};
 use crate::options::vacuous;
 use crate::refuse;
 pub use demand::Demand;
@@ -124,12 +125,14 @@ impl From<ScenarioError> for End {
 impl Study {
     /// # Errors
     /// Fails if the scenario is invalid, a bound decides nothing, or the seeds are too many.
-    pub fn new(request: Request) -> Result<Study, ScenarioError> {
-        let Request { scenario, overrides, bounds, seeds, only_healthy } = request;
+    pub fn new(request: Request, on_completion: &dyn Fn(Completion<'_>)) -> Result<Study, ScenarioError> {
+        let Request { scenario, mut overrides, mut bounds, seeds, only_healthy } = request;
         let seeds = seeds.unwrap_or(1..DEFAULT_SEEDS + 1);
         if seeds.end - seeds.start > SEEDS_MAX {
             return refuse(format!("each seed is a search of many runs; use at most --seeds {SEEDS_MAX}"));
         }
+        let mut resolver = Resolver::new([(scenario.as_str(), &[][..])], &mut overrides, on_completion);
+        bounds.iter_mut().try_for_each(|bound| resolver.bound(bound))?;
         vacuous::check(&bounds)?;
         Ok(Study { loaded: resolve::load(&scenario, &overrides)?, seeds, bounds, only_healthy })
     }

@@ -9,7 +9,6 @@ use scenarios::format::error::ScenarioError;
 use scenarios::format::schema::{CheckSpec, Scenario};
 use scenarios::runner::Outcome;
 use scenarios::runner::caveats::Caveat;
-use scenarios::syntax::nearest;
 use sim_core::Time;
 use sim_core::types::number::{number, percent_trimmed};
 
@@ -41,11 +40,9 @@ impl Objective {
         light: &Outcome,
     ) -> Result<Objective, ScenarioError> {
         if let Some(bound) = bounds.iter().find(|bound| value(light, &bound.metric).is_none()) {
-            let near =
-                nearest(&bound.metric, light.metrics.keys().map(String::as_str)).unwrap_or("availability");
-            let message =
-                format!("a run without faults has no metric \"{}\"; did you mean \"{near}\"?", bound.metric);
-            return Err(ScenarioError::Comparison(message));
+            let words = scenario.metric_words().with_seen(light.metrics.keys().cloned().collect());
+            let message = words.absent(&bound.metric, &bound.metric).message;
+            return Err(ScenarioError::Comparison(format!("in a run without faults, {message}")));
         }
         let counts_failures =
             |check: &CheckSpec| matches!(check, CheckSpec::Objective { .. } | CheckSpec::Available(_));

@@ -14,7 +14,7 @@ use super::{Plan, RunKey, RunSummary, RunTable, dominance, hidden, outage, summa
 use crate::harm::shortfall::Field;
 use crate::intervals;
 use crate::looks::Decision;
-use crate::options::goal::Requirement;
+use crate::options::goal::{self, Requirement};
 use crate::options::metric::Metric;
 
 /// Analyzes the finished runs with seeds below `until`.
@@ -153,13 +153,14 @@ fn bound(requirement: &Requirement, plan: &Plan, runs: &RunTable, seeds: &[u64])
         Vec::from_iter(seeds.iter().filter_map(|&seed| runs.get(RunKey { seed, candidate })))
     };
     let all: Vec<Vec<&RunSummary>> = (0..plan.candidates.len()).map(runs_of).collect();
-    let by_interval: Vec<Decision> = all.iter().map(|own| requirement.decide(own, plan.looks)).collect();
+    let by_interval: Vec<Decision> =
+        all.iter().map(|own| goal::decide(requirement, own, plan.looks)).collect();
     let kept = |(decision, own): (&Decision, &Vec<&RunSummary>)| {
         let has_metric = own.iter().any(|run| run.value(&requirement.metric).is_some());
         (*decision != Decision::Undecided && has_metric).then_some(*decision == Decision::Passes)
     };
     let broken =
-        |own: &Vec<&RunSummary>| own.iter().filter(|run| requirement.is_broken_by(run)).count() as u64;
+        |own: &Vec<&RunSummary>| own.iter().filter(|run| goal::breaks(run, requirement)).count() as u64;
     Bound {
         text: requirement.text.clone(),
         kept: by_interval.iter().zip(&all).map(kept).collect(),

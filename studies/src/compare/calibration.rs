@@ -93,6 +93,7 @@ impl Trial {
             looks: Looks::default(),
             part: SeedShard::WHOLE,
             margin: MARGIN,
+            typed_names: Default::default(),
         }
     }
 

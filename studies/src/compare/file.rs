@@ -141,11 +141,6 @@ pub fn read(name: &str, text: &str) -> Result<(Vec<Source>, Settings), ScenarioE
         let bound = parsed.map_err(|reason| document.error_at(&format!("require[{i}]"), &reason, &[]))?;
         bounds.push(Requirement { metric: check_name::in_metric(&bound.metric), ..bound });
     }
-    if !bounds.is_empty() && file.metrics.is_empty() {
-        return Err(document
-            .error_at("require", "`require` needs `metrics` to rank the candidates that meet the bounds", &[])
-            .into());
-    }
     if file.seeds == Some(0) {
         return Err(document.error_at("seeds", "`seeds` must be at least 1", &[]).into());
     }

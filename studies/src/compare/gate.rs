@@ -12,6 +12,7 @@ use checks::metric::failure_rate::FailureRate;
 use checks::stats::paired::{Difference, LEVEL};
 use checks::stats::permutation_test::sign_test;
 use scenarios::campaigns::run_summary::AVAILABILITY;
+use scenarios::metrics::requirement;
 use sim_core::types::number::{percent_trimmed, trimmed};
 
 use super::comparison::Comparison;
@@ -20,8 +21,6 @@ use super::undone::Undone;
 use super::{RunKey, RunTable, safety_gate, service_gate};
 use crate::findings::doubts::Doubt;
 use crate::looks::{Decision, GATE_SEEDS_MIN, Sample};
-use crate::options::goal::Requirement;
-use crate::options::vacuous;
 
 /// A limit on how much worse than the baseline a candidate may be on one metric.
 #[derive(Clone, Debug, PartialEq)]
@@ -44,17 +43,15 @@ impl FromStr for Gate {
     fn from_str(text: &str) -> Result<Gate, String> {
         let wrong = || {
             format!(
-                "expected how much worse than the baseline a candidate may be, such as latency_ms_p99<=+5% or \
-                 throughput_per_s>=-2%; found \"{text}\""
+                "expected how much worse than the baseline a candidate may be, such as p99<=+5% or \
+                 throughput>=-2%; found \"{text}\""
             )
         };
-        let at = text.find(['<', '>']).ok_or_else(wrong)?;
-        let (metric, rest) = (text[..at].trim(), &text[at..]);
-        let (below, bound) = match (rest.strip_prefix("<="), rest.strip_prefix(">=")) {
-            (Some(bound), _) => (true, bound.trim()),
-            (_, Some(bound)) => (false, bound.trim()),
-            _ => return Err(format!("{}; a gate must use <= or >=", wrong())),
-        };
+        let (metric, comparison, bound) = requirement::parts(text).ok_or_else(wrong)?;
+        if !comparison.ends_with('=') {
+            return Err(format!("{}; a gate must use <= or >=", wrong()));
+        }
+        let below = comparison == "<=";
         if metric.is_empty() || bound.is_empty() {
             return Err(wrong());
         }
@@ -64,9 +61,8 @@ impl FromStr for Gate {
             _ if bound.starts_with('0') && bound.trim_matches(['0', '.', '%']).is_empty() => (1.0, bound),
             _ => {
                 return Err(format!(
-                    "a gate bounds the difference from the baseline, with a sign: {metric}{}{}{bound}; a bound on the value \
+                    "a gate bounds the difference from the baseline, with a sign: {metric}{comparison}{}{bound}; a bound on the value \
                      itself is --require '{text}'",
-                    &rest[..2],
                     if below { '+' } else { '-' }
                 ));
             }
@@ -84,12 +80,13 @@ impl FromStr for Gate {
                 "for {metric}, {way} is better, so {text} would reject an improvement; write {metric}{instead}{size}"
             ));
         }
-        let read = Requirement::parse(&format!("{metric}<={size}")).map_err(|error| error.message(wrong))?;
-        let (metric, relative) = (metric.to_string(), size.ends_with('%'));
+        // A percentage is of the baseline's mean, whatever the metric's unit.
+        let relative = size.ends_with('%');
+        let size = requirement::value(if relative { "" } else { metric }, size)?.ok_or_else(wrong)?;
         Ok(Gate {
-            metric,
+            metric: metric.into(),
             is_upper_bound: below,
-            bound: sign * read.bound,
+            bound: sign * size,
             relative,
             text: text.trim().to_string(),
         })
@@ -107,7 +104,7 @@ impl Gate {
     /// Returns the reason why no run can fail this gate, or none can pass it. The metric must have its full name.
     pub(super) fn vacuity(&self) -> Option<String> {
         let Gate { metric, text, .. } = self;
-        let greatest = vacuous::greatest(metric)?;
+        let greatest = requirement::greatest(metric)?;
         let (is_beyond, limit) = match self.relative {
             true => (self.bound < -1.0 || self.bound == -1.0 && !self.is_upper_bound, "100%"),
             false => (self.bound.abs() >= greatest, "1"),
@@ -115,7 +112,7 @@ impl Gate {
         let verb = if (self.bound > 0.0) == self.is_upper_bound { "fail" } else { "pass" };
         let range = if self.relative { "is never negative" } else { "is a share from 0 to 1" };
         let hint =
-            vacuous::in_percent(text, self.bound).unwrap_or(format!("write a difference below {limit}"));
+            requirement::in_percent(text, self.bound).unwrap_or(format!("write a difference below {limit}"));
         is_beyond.then(|| format!("no run can {verb} the gate {text}, because {metric} {range}; {hint}"))
     }
 

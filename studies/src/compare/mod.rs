@@ -45,6 +45,7 @@ use scenarios::format::validated::ValidScenario;
 
 use crate::looks::Looks;
 use crate::options::goal::Requirement;
+use crate::options::metric_names::TypedNames;
 
 pub use crate::options::metric::Metric;
 pub use crate::options::vary::Vary;
@@ -76,6 +77,8 @@ pub struct Plan {
     pub part: SeedShard,
     /// Fraction by which a smaller or cheaper candidate may trail the best and still be recommended.
     pub margin: f64,
+    /// The user's words for the metrics, which errors quote.
+    pub typed_names: TypedNames,
 }
 
 impl Plan {
@@ -142,7 +145,7 @@ impl Plan {
         if names.is_empty() {
             return Ok(());
         }
-        validate_metrics::check_metrics(&self.candidates, self.seeds.clone(), &names)
+        validate_metrics::check_metrics(&self.candidates, self.seeds.clone(), &names, &self.typed_names)
     }
 
     /// Returns the number of seeds needed for every interval to reach `precision`, estimated from the first stage's

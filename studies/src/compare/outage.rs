@@ -113,6 +113,7 @@ mod tests {
             looks: Looks::default(),
             part: SeedShard::WHOLE,
             margin: MARGIN,
+            typed_names: Default::default(),
         };
         let stop = AtomicBool::new(false);
         plan.run(&mut Campaign::new(2, &(), &stop)).0

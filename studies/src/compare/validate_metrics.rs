@@ -5,16 +5,17 @@ use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use checks::metric::failure_rate::FailureRate;
-use checks::metric::is_per_client;
+use checks::metric::is_known;
 use checks::metric::served::Served;
 use scenarios::campaigns::run_summary::{AVAILABILITY, ERROR_RATE};
 use scenarios::campaigns::{Candidate, RunSummary, Summarize};
 use scenarios::catalog::{self, Kind};
 use scenarios::format::error::ScenarioError;
-use scenarios::format::schema::CheckSpec;
+use scenarios::metrics::Unresolved;
 use scenarios::runner::{RunOptions, run};
 use scenarios::syntax::nearest;
 
+use crate::options::metric_names::TypedNames;
 use crate::varied::caveats::lost_randomness;
 
 /// Checks that each metric in `wanted` appears in one of the first runs of some candidate.
@@ -29,6 +30,7 @@ pub(crate) fn check_metrics(
     candidates: &[Candidate],
     seeds: Range<u64>,
     wanted: &[String],
+    typed_names: &TypedNames,
 ) -> Result<(), ScenarioError> {
     let known = |name: &String| catalog::list(Kind::Metrics).iter().any(|item| item.name == *name);
     let seed = seeds.start;
@@ -37,8 +39,11 @@ pub(crate) fn check_metrics(
     for check in candidates.iter().flat_map(|candidate| candidate.loaded.scenario.all_checks()) {
         failure_rates.extend([FailureRate::AnyCheck.metric(), FailureRate::Check(&check.name()).metric()]);
     }
+    let words = Vec::from_iter(candidates.iter().map(|candidate| candidate.loaded.scenario.metric_words()));
+    // A declared mark that never occurs counts as 0.
+    let is_given = |name: &String| failure_rates.contains(name) || words.iter().any(|own| own.has_mark(name));
     let missing = |available: &BTreeSet<String>| {
-        wanted.iter().find(|name| !available.contains(*name) && !failure_rates.contains(*name))
+        wanted.iter().find(|name| !available.contains(*name) && !is_given(name))
     };
     // Some metrics occur only at one end of a range, so the trials alternate between the ends.
     let from_both_ends =
@@ -67,41 +72,25 @@ pub(crate) fn check_metrics(
         }
     }
     let Some(missing) = missing(&available).filter(|_| !available.is_empty()) else { return Ok(()) };
-    let hint = match missing.split_once(':') {
-        Some((_, name)) => {
-            format!("use least:{name} or most:{name}, which only compare and --pareto accept")
-        }
-        None => match lost_randomness(candidates).filter(|_| known(missing)) {
-            Some(warning) => warning.to_string(),
-            None => {
-                let checks = candidates[0].loaded.scenario.checks.iter().map(CheckSpec::name);
-                suggestion(
-                    missing,
-                    &available.iter().cloned().chain(checks).chain(failure_rates.clone()).collect(),
-                )
-            }
-        },
+    let typed = typed_names.get(missing).unwrap_or(missing);
+    let hinted = |hint: &str, meant: Option<&str>| {
+        let name = &candidates[0].loaded.name;
+        let message =
+            format!("{name} has no metric \"{typed}\" in its first runs (from seed {seed}); {hint}");
+        Unresolved { message, meant: meant.map(String::from) }
     };
-    let name = &candidates[0].loaded.name;
-    let message = format!("{name} has no metric \"{missing}\" in its first runs (from seed {seed}); {hint}");
-    Err(ScenarioError::Comparison(message))
-}
-
-/// Names the metric with the nearest spelling, or else those that share the most words with `missing`.
-fn suggestion(missing: &str, available: &BTreeSet<String>) -> String {
-    const NAMED_MAX: usize = 6;
-    let names = || available.iter().map(String::as_str).filter(|name| !is_per_client(name));
-    let shared =
-        |name: &str| missing.split(['_', ' ']).filter(|word| word.len() > 2 && name.contains(word)).count();
-    let most = names().map(shared).max().unwrap_or(0).max(1);
-    let near: Vec<&str> = match nearest(missing, names()) {
-        Some(name) => vec![name],
-        None => names().filter(|name| shared(name) == most).take(NAMED_MAX).collect(),
-    };
-    if near.is_empty() {
-        return "run `squall list metrics` for all names".into();
-    }
-    format!("did you mean \"{}\"?", near.join("\", \""))
+    let near_rate = nearest(missing, failure_rates.iter().map(String::as_str));
+    let Unresolved { message, meant } =
+        if let Some((_, name)) = missing.split_once(':').filter(|_| !is_known(missing)) {
+            hinted(&format!("use least:{name} or most:{name}, which only compare and --pareto accept"), None)
+        } else if let Some(warning) = lost_randomness(candidates).filter(|_| known(missing)) {
+            hinted(&warning.to_string(), None)
+        } else if let Some(rate) = near_rate.filter(|_| FailureRate::of_metric(missing).is_some()) {
+            hinted(&format!("did you mean \"{rate}\"?"), Some(rate))
+        } else {
+            words[0].clone().with_seen(available.iter().cloned().collect()).absent(typed, missing)
+        };
+    Err(ScenarioError::Word { message, typed: typed.clone(), meant })
 }
 
 /// Maximum number of trial runs used to discover the available metrics.

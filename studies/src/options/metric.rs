@@ -6,6 +6,8 @@ use std::str::FromStr;
 use checks::metric::descriptor::Better;
 use checks::metric::direction::better;
 
+use super::goal::Requirement;
+
 /// A metric and the direction in which it improves. A `least:` or `most:` prefix overrides the built-in direction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Metric {
@@ -22,6 +24,18 @@ impl Metric {
     #[must_use]
     pub fn known(name: &str) -> Metric {
         Metric { name: name.to_string(), better: better(name), text: name.to_string() }
+    }
+
+    /// Returns the metric of a bound, which improves towards the allowed side unless it has a direction of its own.
+    #[must_use]
+    pub fn bounded(bound: &Requirement) -> Metric {
+        let known = Metric::known(&bound.metric);
+        let (prefix, better) = if bound.below { ("least:", Better::Less) } else { ("most:", Better::More) };
+        if known.better == Better::Unknown {
+            Metric { better, text: format!("{prefix}{}", known.name), ..known }
+        } else {
+            known
+        }
     }
 }
 

@@ -1,23 +1,10 @@
 //! Refuses the bounds that no run can fail or none can meet. A metric's declared unit gives its range.
 
-use checks::metric::{self, declaration::Unit};
 use scenarios::format::error::ScenarioError;
-use scenarios::format::escape::quoted;
 
 use super::goal::Requirement;
 use crate::looks::BOUND_SEEDS_MIN;
 use crate::refuse;
-
-/// Returns the greatest value of a metric whose least is 0. Returns `None` for one without a declared unit.
-pub(crate) fn greatest(metric: &str) -> Option<f64> {
-    metric::unit(metric).map(|unit| if unit == Unit::Share { 1.0 } else { f64::INFINITY })
-}
-
-/// Suggests the percent sign for a bound or a gate whose number would then fit a share.
-pub(crate) fn in_percent(text: &str, number: f64) -> Option<String> {
-    let fits = (1.0..=100.0).contains(&number.abs()) && text.ends_with(|last: char| last.is_ascii_digit());
-    fits.then(|| format!("did you mean {}?", quoted(&format!("{text}%"))))
-}
 
 /// Checks the bounds of one study. Their metrics must have their full names.
 pub(crate) fn check(bounds: &[Requirement]) -> Result<(), ScenarioError> {
@@ -29,7 +16,7 @@ pub(crate) fn check(bounds: &[Requirement]) -> Result<(), ScenarioError> {
                 && other.bound >= bound.bound
                 && !(other.holds(bound.bound) && bound.holds(bound.bound))
         };
-        if let Some(reason) = reason(bound) {
+        if let Some(reason) = bound.vacuity() {
             return refuse(reason);
         }
         if let Some(other) = bounds.iter().find(excludes) {
@@ -45,26 +32,6 @@ pub(crate) fn check_shards(bounds: &[Requirement], seeds: u64) -> Result<(), Sce
         return refuse(format!("shards add no seeds, so a bound requires --seeds {BOUND_SEEDS_MIN} or more"));
     }
     Ok(())
-}
-
-fn reason(bound: &Requirement) -> Option<String> {
-    let Requirement { metric, text, .. } = bound;
-    let greatest = greatest(metric)?;
-    let is_share = greatest == 1.0;
-    let hint = in_percent(text, bound.bound).filter(|_| is_share);
-    let problem = match [0.0, greatest].map(|end| bound.holds(end)) {
-        [true, true] => format!("no run can fail {text}"),
-        [false, false] => format!("no run can meet {text}"),
-        [true, false] if hint.is_some() => format!("only a share of 100% fails {text}"),
-        _ => return None,
-    };
-    let range = if is_share { "is a share from 0 to 1" } else { "is never negative" };
-    let hint = hint.unwrap_or_else(|| match (is_share, bound.below) {
-        (true, true) => format!("write a bound such as {}", quoted(&format!("{metric}<=1%"))),
-        (true, false) => format!("write a bound such as {}", quoted(&format!("{metric}>=99%"))),
-        (false, _) => "write a bound above 0".into(),
-    });
-    Some(format!("{problem}, because {metric} {range}; {hint}"))
 }
 
 #[cfg(test)]

@@ -83,7 +83,7 @@ fn test(
             let keys = (plan.seeds.start..end(seeds)).map(|seed| RunKey { seed, candidate: point });
             let whole =
                 keys.filter_map(|key| runs.get(key).or(added.get(key))).filter(|run| run.limit.is_none());
-            bound.decide(&Vec::from_iter(whole), looks)
+            crate::options::goal::decide(bound, &Vec::from_iter(whole), looks)
         };
         let open = plan.requirements.iter().map(|bound| (bound, decide(bound)));
         let open = open.filter(|(_, decision)| *decision != Decision::Passes);

@@ -33,6 +33,7 @@ use crate::compare::grid::validate_varied;
 use crate::compare::validate_metrics::check_metrics;
 use crate::compare::variants;
 use crate::options::goal::{Objective, Requirement};
+use crate::options::metric_names::TypedNames;
 use crate::options::parameter::Parameter;
 use crate::refuse;
 pub use analyze::Sweep;
@@ -85,6 +86,8 @@ pub struct Plan {
     pub confirm: u64,
     /// The part of the seeds that this process runs, when a sweep is split over several processes.
     pub part: SeedShard,
+    /// The user's words for the metrics, which errors quote.
+    pub typed_names: TypedNames,
 }
 
 impl Plan {
@@ -138,6 +141,7 @@ impl Plan {
             halving,
             confirm,
             part,
+            typed_names: TypedNames::new(),
         };
         if plan.metrics().is_empty() {
             return refuse("`sweep` requires --metric, --minimize or --maximize, or --threshold");
@@ -185,7 +189,7 @@ impl Plan {
     /// # Errors
     /// Names a missing metric and suggests the closest match.
     pub fn check_metrics(&self) -> Result<(), ScenarioError> {
-        check_metrics(&self.candidates, self.seeds.clone(), &self.metrics())
+        check_metrics(&self.candidates, self.seeds.clone(), &self.metrics(), &self.typed_names)
     }
 
     /// Executes the runs and analyzes them. If the campaign is interrupted, analyzes the runs finished so far.

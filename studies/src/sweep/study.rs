@@ -6,12 +6,13 @@ use checks::metric::failure_rate::FailureRate;
 use scenarios::campaigns::Campaign;
 use scenarios::campaigns::seeds::SeedShard;
 use scenarios::format::error::ScenarioError;
+use scenarios::metrics::requirement::parts;
 
 use super::onsets::Thresholds;
 use super::threshold::ThresholdSearch;
 use super::{Findings, Plan, Spec, Sweep};
 use crate::options::goal::{Objective, Requirement};
-use crate::options::metric_names::{self, Completion};
+use crate::options::metric_names::{Completion, Resolver, TypedNames};
 use crate::options::parameter::Parameter;
 use crate::options::vacuous;
 use crate::refuse;
@@ -49,7 +50,7 @@ pub struct Request {
 /// A search for the value of the first parameter at which a check begins to fail.
 #[derive(Clone, Debug)]
 pub struct ThresholdRequest {
-    /// Default: the check among the metrics, or else any.
+    /// A check or a bound. Default: the check among the metrics, or else any.
     pub check: Option<String>,
     /// The relative precision.
     pub tolerance: f64,
@@ -69,8 +70,8 @@ impl Study {
     /// # Errors
     /// Fails if a point gives an invalid scenario, or the options contradict each other.
     pub fn new(mut request: Request, on_completion: &dyn Fn(Completion<'_>)) -> Result<Study, ScenarioError> {
-        resolve_names(&mut request, on_completion)?;
-        let plan = plan(&request)?;
+        let typed_names = resolve_names(&mut request, on_completion)?;
+        let plan = Plan { typed_names, ..plan(&request)? };
         let search = search(&request, &plan)?;
         Ok(Study { overrides: request.overrides, plan, search })
     }
@@ -94,24 +95,27 @@ impl Study {
     }
 }
 
-/// Replaces the names of checks by those of their failure rates. That of the threshold becomes the first metric.
-fn resolve_names(request: &mut Request, on_completion: &dyn Fn(Completion<'_>)) -> Result<(), ScenarioError> {
+/// Gives all metrics their full names. The failure rate of the threshold's check becomes the first metric.
+fn resolve_names(
+    request: &mut Request,
+    on_completion: &dyn Fn(Completion<'_>),
+) -> Result<TypedNames, ScenarioError> {
+    let mut resolver =
+        Resolver::new([(request.scenario.as_str(), &[][..])], &mut request.overrides, on_completion);
     let goals = request.minimize.iter_mut().chain(&mut request.maximize).chain(&mut request.pareto);
-    let bounds = request.bounds.iter_mut().map(|bound| &mut bound.text);
-    let check = request.threshold.iter_mut().flat_map(|threshold| &mut threshold.check);
-    let texts = request.metrics.iter_mut().chain(goals).chain(bounds).chain(check);
-    metric_names::resolve(
-        std::slice::from_ref(&request.scenario),
-        &mut request.overrides,
-        texts,
-        on_completion,
-    )?;
+    request.metrics.iter_mut().chain(goals).try_for_each(|text| resolver.metric_or_check(text))?;
+    request.bounds.iter_mut().try_for_each(|bound| resolver.bound(bound))?;
+    match request.threshold.as_mut().and_then(|threshold| threshold.check.as_mut()) {
+        Some(text) if parts(text).is_some() => *text = resolver.bound_as_check(text)?,
+        Some(text) => _ = resolver.check(text)?,
+        None => {}
+    }
     if let Some(threshold) = &mut request.threshold {
         let listed = request.metrics.iter().find(|name| FailureRate::of_metric(name).is_some());
         let default = listed.cloned().unwrap_or_else(|| FailureRate::AnyCheck.metric());
         request.metrics.insert(0, threshold.check.get_or_insert(default).clone());
     }
-    Ok(())
+    Ok(resolver.typed)
 }
 
 fn search(request: &Request, plan: &Plan) -> Result<Option<ThresholdSearch>, ScenarioError> {
@@ -121,8 +125,7 @@ fn search(request: &Request, plan: &Plan) -> Result<Option<ThresholdSearch>, Sce
     let Some(checks) = FailureRate::of_metric(name).filter(|_| !known.is_empty()) else {
         let known = if known.is_empty() { "none".into() } else { format!("\"{}\"", known.join("\", \"")) };
         return refuse(format!(
-            "--threshold requires one of the scenario's checks, and it has {known}; to bound a metric, add one: \
-             --set 'checks+=Metric(\"NAME\",MIN,MAX)'"
+            "--threshold requires a bound such as 'p99 < 80ms', or one of the scenario's checks, and it has {known}"
         ));
     };
     ThresholdSearch::new(plan, &request.overrides, checks, *tolerance).map(Some)
@@ -135,7 +138,7 @@ fn plan(request: &Request) -> Result<Plan, ScenarioError> {
             return refuse(format!("--pareto requires two different metrics, not {a} twice"));
         }
         [a, b] => Some((a.clone(), b.clone())),
-        _ => return refuse("--pareto requires two metrics, as in --pareto latency_ms_p99,messages"),
+        _ => return refuse("--pareto requires two metrics, as in --pareto p99,messages"),
     };
     let spec = Spec {
         parameters: request.vary.iter().map(|parameter| parameter.text.clone()).collect(),

@@ -49,7 +49,7 @@ pub(super) const METRICS: &[Declared] = &[
         "availability_calm",
         "availability in the quiet period, when the faults have healed and the system has settled",
     ),
-    ERROR_RATE.less("error_rate", "1 − availability, in `compare` and `sweep`"),
+    ERROR_RATE.less("error_rate", "1 − availability"),
     ERROR_RATE.less("error_rate_<part>", "error rate by time of invocation: before, during, after and calm"),
     THROUGHPUT.more(
         "throughput_per_s",
@@ -137,7 +137,7 @@ fn by_fault_phase(
 }
 
 /// Returns the sorted, merged intervals during which at least one fault was active.
-fn faulty_spans(record: &Record, phases: &Phases) -> Vec<(Time, Time)> {
+pub(super) fn faulty_spans(record: &Record, phases: &Phases) -> Vec<(Time, Time)> {
     let mut spans: Vec<(Time, Time)> = Vec::new();
     for fault in record.effective_faults() {
         // An instantaneous fault ends when it is injected. A fault with no end lasts until the heal phase.

@@ -15,10 +15,7 @@ const ATTEMPTS: Quantity = Quantity::new(Kind::Calls, Unit::Ratio);
 const SHARE: Quantity = Quantity::new(Kind::Calls, Unit::Share);
 
 pub(crate) const METRICS: &[Declared] = &[
-    ATTEMPTS.less(
-        "amplification_<edge>",
-        "attempts per call on an edge between services, if the graph has a `window`",
-    ),
+    ATTEMPTS.less("amplification_<edge>", "attempts per call on an edge between services"),
     SHARE.neutral("failures_<edge>", "share of calls on an edge that failed"),
     SHARE.neutral("lesser_<edge>", "share of calls on an edge that got a degraded reply from a fallback"),
     SHARE.neutral("error_share_<service>", "share of a service's requests that ended in an error"),

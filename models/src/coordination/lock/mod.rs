@@ -20,7 +20,7 @@ use sim_core::{ConfigError, Disk, Node, NodeGroup, Peer, RoleClass, Terminology}
 use crate::interface::capabilities::{Capabilities, ClientRules, Sizing};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::{
-    Cluster, Contents, DiskView, Knob, Model, NodeCount, NodeState, StateView, Vocabulary,
+    Cluster, CommonQuantity, Contents, DiskView, Knob, Model, NodeCount, NodeState, StateView, Vocabulary,
 };
 use crate::kit::lease::{GrantConfig, Lock, Rule, Service, Token, decode_lock};
 use crate::kit::wal::peek;
@@ -76,6 +76,10 @@ impl Model for LockService {
     const NAME: &'static str = "LockService";
     const SUMMARY: &'static str =
         "a lock under a lease with fencing tokens, workers that share it, and a storage";
+
+    fn quantities(&self) -> &'static [(CommonQuantity, &'static str)] {
+        &[]
+    }
 
     const WORDS: Option<Vocabulary> = Some(Vocabulary {
         roles: &["leader", "follower", "holder", "waiting"],

@@ -34,7 +34,7 @@ use sim_core::{Call, ConfigError, NodeGroup, Peer, RequestId, Terminology};
 use crate::consensus::raft::{self, RaftConfig};
 use crate::interface::capabilities::{Capabilities, ClientRules, Sizing};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
-use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, CommonQuantity, Knob, Model, NodeCount, NodeState, StateView, Vocabulary};
 use config::{GROUPS, SERVICES};
 pub use config::{IdempotencyKeys, KeyWritePoint, Protocol, Publish, ReplyPoint, Transactions};
 pub use coordinator::Coordinator;
@@ -119,6 +119,10 @@ impl Model for Transactions {
     const NAME: &'static str = "Transactions";
     const SUMMARY: &'static str =
         "orders that several services carry out together: two-phase commit, sagas, outbox, idempotency keys";
+
+    fn quantities(&self) -> &'static [(CommonQuantity, &'static str)] {
+        &[]
+    }
 
     const WORDS: Option<Vocabulary> = Some(Vocabulary { roles: &ROLES, marks: &MARKS, messages: &MESSAGES });
     const HOOKS: ModelHooks<Self> = ModelHooks {

@@ -36,7 +36,9 @@ use sim_core::{Call, ConfigError, Node, NodeGroup, Peer, Terminology, Time};
 
 use crate::epidemic::gossip::plumtree::Plumtree;
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
-use crate::interface::{Cluster, Contents, Knob, Model, NodeState, Replicas, StateView, Vocabulary};
+use crate::interface::{
+    Cluster, CommonQuantity, Contents, Knob, Model, NodeState, Replicas, StateView, Vocabulary,
+};
 
 pub use config::{Crdt, DeltaMode, Dissemination, Kind};
 pub use message::Message;
@@ -48,6 +50,15 @@ impl Model for Crdt {
 
     const NAME: &'static str = "Crdt";
     const SUMMARY: &'static str = "conflict-free replicated objects: every node serves clients from its local copy, and copies merge (SSS'11)";
+
+    fn quantities(&self) -> &'static [(CommonQuantity, &'static str)] {
+        &[
+            (CommonQuantity::StaleReads, "stale_share"),
+            (CommonQuantity::LostWrites, "lost_writes"),
+            (CommonQuantity::Lag, "stale_ms_max"),
+            (CommonQuantity::ConvergenceTime, "agreed_ms"),
+        ]
+    }
 
     const WORDS: Option<Vocabulary> = Some(Vocabulary {
         roles: &[],

@@ -24,7 +24,7 @@ use crate::interface::capabilities::{Probes, diskless};
 use crate::interface::facts::Digest;
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
-use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, CommonQuantity, Model, NodeState, StateView, Vocabulary};
 use crate::kit::incarnation::{DuplicateFilter, initial_id};
 
 /// Anti-entropy: nodes reconcile their databases with random peers.
@@ -352,6 +352,10 @@ impl Model for AntiEntropy {
 
     const NAME: &'static str = "AntiEntropy";
     const SUMMARY: &'static str = "databases compared with random others: in full, by checksums or Merkle trees (Demers et al., PODC'87)";
+
+    fn quantities(&self) -> &'static [(CommonQuantity, &'static str)] {
+        &[(CommonQuantity::ConvergenceTime, "update_ms_last")]
+    }
 
     const WORDS: Option<Vocabulary> =
         Some(Vocabulary { roles: &[], marks: &["applied"], messages: &["hashes", "rows"] });

@@ -15,7 +15,7 @@ use crate::epidemic::gossip::random_peer;
 use crate::interface::capabilities::{Probes, diskless};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
-use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, CommonQuantity, Model, NodeState, StateView, Vocabulary};
 
 /// Push-sum: the average of all nodes' values by gossip.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
@@ -137,6 +137,10 @@ impl Model for PushSum {
 
     const NAME: &'static str = "PushSum";
     const SUMMARY: &'static str = "the average of all nodes' values by gossip (Kempe et al., FOCS'03)";
+
+    fn quantities(&self) -> &'static [(CommonQuantity, &'static str)] {
+        &[(CommonQuantity::ConvergenceTime, "settled_ms_last")]
+    }
 
     const WORDS: Option<Vocabulary> =
         Some(Vocabulary { roles: &[], marks: &["settled", "unsettled"], messages: &["half"] });

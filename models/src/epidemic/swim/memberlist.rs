@@ -15,7 +15,7 @@ use crate::epidemic::swim::node::{NodeConfig, SwimNode};
 use crate::interface::capabilities::{Probes, diskless};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
-use crate::interface::{Cluster, Model, NodeState, Replicas, StateView, Vocabulary};
+use crate::interface::{Cluster, CommonQuantity, Model, NodeState, Replicas, StateView, Vocabulary};
 
 /// Number of updates that fit into one packet of 1,400 bytes.
 const PIGGYBACK: u32 = 20;
@@ -119,6 +119,10 @@ impl Model for Memberlist {
     const NAME: &'static str = "Memberlist";
     const SUMMARY: &'static str =
         "SWIM membership as HashiCorp's memberlist has it, with its names and defaults";
+
+    fn quantities(&self) -> &'static [(CommonQuantity, &'static str)] {
+        &[(CommonQuantity::ConvergenceTime, "agreed_ms"), (CommonQuantity::DetectionTime, "detection_ms")]
+    }
 
     const WORDS: Option<Vocabulary> = Swim::WORDS;
     const HOOKS: ModelHooks<Self> =

@@ -24,7 +24,7 @@ use sim_core::{Call, ConfigError, NodeGroup, Peer, Terminology, Time};
 
 use crate::interface::capabilities::{Probes, diskless};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
-use crate::interface::{Cluster, Knob, Model, NodeState, Replicas, StateView, Vocabulary};
+use crate::interface::{Cluster, CommonQuantity, Knob, Model, NodeState, Replicas, StateView, Vocabulary};
 pub use config::Swim;
 pub use memberlist::Memberlist;
 use node::{NodeConfig, SwimNode};
@@ -36,6 +36,10 @@ impl Model for Swim {
     const NAME: &'static str = "Swim";
     const SUMMARY: &'static str =
         "SWIM membership with Lifeguard's additions by memberlist's formulas (DSN'02, DSN'18)";
+
+    fn quantities(&self) -> &'static [(CommonQuantity, &'static str)] {
+        &[(CommonQuantity::ConvergenceTime, "agreed_ms"), (CommonQuantity::DetectionTime, "detection_ms")]
+    }
 
     const WORDS: Option<Vocabulary> = Some(Vocabulary {
         roles: &[],

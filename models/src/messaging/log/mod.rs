@@ -57,7 +57,9 @@ use sim_core::{
 
 use crate::interface::capabilities::{Capabilities, ClientRules, Sizing};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
-use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary};
+use crate::interface::{
+    Cluster, CommonQuantity, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary,
+};
 use crate::messaging::knobs::{IN_FLIGHT_MAX, SOONER};
 pub use application::Application;
 pub use broker::Broker;
@@ -171,6 +173,24 @@ impl Model for PartitionedLog {
     const NAME: &'static str = "PartitionedLog";
     const SUMMARY: &'static str =
         "a topic with partitions: leaders, in-sync replicas, acknowledgements, idempotent producers (Kafka)";
+
+    fn quantities(&self) -> &'static [(CommonQuantity, &'static str)] {
+        const ALL: &[(CommonQuantity, &str)] = &[
+            (CommonQuantity::LostWrites, "lost_writes"),
+            (CommonQuantity::Duplicates, "duplicates"),
+            (CommonQuantity::Lag, "lag_max"),
+            (CommonQuantity::ConvergenceTime, "agreed_ms"),
+        ];
+        match (&self.projection, &self.cleanup) {
+            (Some(_), _) => &[
+                (CommonQuantity::StaleReads, "stale_share"),
+                (CommonQuantity::Lag, "done_ms_projection_max"),
+            ],
+            // Readers cannot tell a deleted record from a lost one.
+            (None, Some(_)) => &ALL[1..],
+            (None, None) => ALL,
+        }
+    }
 
     const WORDS: Option<Vocabulary> = Some(Vocabulary {
         roles: &["leader", "follower", "controller", "consumer", "rebalancing", "replaying", "view"],

@@ -43,7 +43,7 @@ use sim_core::{Call, ConfigError, EpochName, FileId, NodeGroup, Peer, Terminolog
 use crate::consensus::raft::{self, RaftConfig};
 use crate::interface::capabilities::{Capabilities, Sizing};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
-use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, CommonQuantity, Knob, Model, NodeCount, NodeState, StateView, Vocabulary};
 use crate::messaging::knobs::SOONER;
 pub use broker::Broker;
 pub use config::{Acknowledge, Promote, Queue, TaskQueue};
@@ -150,6 +150,14 @@ impl Model for TaskQueue {
 
     const NAME: &'static str = "TaskQueue";
     const SUMMARY: &'static str = "a queue of tasks with workers: acknowledgements, prefetch, visibility timeouts, mirrors or a quorum (RabbitMQ, SQS)";
+
+    fn quantities(&self) -> &'static [(CommonQuantity, &'static str)] {
+        &[
+            (CommonQuantity::LostWrites, "jobs_lost"),
+            (CommonQuantity::Duplicates, "tasks_repeated"),
+            (CommonQuantity::Lag, "lag_max"),
+        ]
+    }
 
     const WORDS: Option<Vocabulary> = Some(Vocabulary { roles: &ROLES, marks: &MARKS, messages: &MESSAGES });
     const HOOKS: ModelHooks<Self> = ModelHooks {

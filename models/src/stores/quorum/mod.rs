@@ -45,7 +45,7 @@ use sim_core::{
 };
 
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
-use crate::interface::{Cluster, Knob, Model, NodeState, Replicas, StateView, Vocabulary};
+use crate::interface::{Cluster, CommonQuantity, Knob, Model, NodeState, Replicas, StateView, Vocabulary};
 
 pub use config::{
     Action, Admin, AntiEntropy, Contact, Context, Liveness, Persistence, Probe, Quorum, Reads, Sloppy,
@@ -79,6 +79,16 @@ impl Model for Quorum {
     const NAME: &'static str = "Quorum";
     const SUMMARY: &'static str =
         "a key-value store with N replicas, R of which answer a read and W a write (Dynamo, SOSP'07)";
+
+    fn quantities(&self) -> &'static [(CommonQuantity, &'static str)] {
+        &[
+            (CommonQuantity::StaleReads, "stale_share"),
+            (CommonQuantity::LostWrites, "lost_writes"),
+            (CommonQuantity::Lag, "stale_ms_max"),
+            (CommonQuantity::ConvergenceTime, "agreed_ms"),
+            (CommonQuantity::DetectionTime, "first_suspicion_ms"),
+        ]
+    }
 
     const WORDS: Option<Vocabulary> = Some(Vocabulary {
         roles: &[],

@@ -25,6 +25,9 @@ pub struct Term {
     pub name: String,
     /// Other names and forms of the term.
     pub aliases: Vec<String>,
+    /// The metric that the term and its aliases stand for, in the words of `--metric`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub metric: Option<String>,
     /// One to three plain sentences.
     pub definition: String,
     /// Title of the glossary's section that has the term.
@@ -51,6 +54,8 @@ struct Line {
     name: String,
     #[serde(default)]
     aliases: Vec<String>,
+    #[serde(default)]
+    metric: Option<String>,
     definition: String,
     #[serde(default)]
     scenario: Option<String>,
@@ -61,6 +66,7 @@ static TERMS: LazyLock<Vec<Term>> = LazyLock::new(|| {
     let own = GLOSSARY.iter().map(|(name, about)| Line {
         name: (*name).to_string(),
         aliases: Vec::new(),
+        metric: None,
         definition: format!("{about}."),
         scenario: None,
     });
@@ -91,6 +97,9 @@ impl fmt::Display for Term {
         if !self.aliases.is_empty() {
             write!(f, "\n  also: {}", self.aliases.join(", "))?;
         }
+        if let Some(metric) = &self.metric {
+            write!(f, "\n  metric: {metric}")?;
+        }
         let kind = if self.has_lesson() { "lesson" } else { "topic" };
         write!(f, "\n  {kind}: {} (book/src/{})", self.topic, self.page)?;
         match &self.scenario {
@@ -103,9 +112,10 @@ impl fmt::Display for Term {
 impl Section {
     fn into_terms(self) -> impl Iterator<Item = Term> {
         let Section { topic, page, terms } = self;
-        terms.into_iter().map(move |Line { name, aliases, definition, scenario }| Term {
+        terms.into_iter().map(move |Line { name, aliases, metric, definition, scenario }| Term {
             name,
             aliases,
+            metric,
             // The file breaks long definitions into lines.
             definition: definition.split_whitespace().collect::<Vec<_>>().join(" "),
             topic: topic.clone(),

@@ -77,3 +77,10 @@ fn a_misspelt_term_gets_a_suggestion() {
     assert!(explain("split brian").is_err_and(|near| near.contains(&"split brain".to_string())));
     assert!(explain("PACLEC").is_err_and(|near| near.contains(&"PACELC".to_string())));
 }
+
+#[test]
+fn the_synonyms_of_metrics_are_those_of_the_terms() {
+    let synonyms =
+        |term: &'static Term| term.names().filter_map(|name| Some((name, term.metric.as_deref()?)));
+    assert_eq!(Vec::from_iter(Term::all().iter().flat_map(synonyms)), crate::metrics::SYNONYMS);
+}

@@ -47,6 +47,7 @@ impl Scenario {
             run,
             checks: Vec::new(),
             demonstrates: Vec::new(),
+            metrics: Vec::new(),
             expect: Expect::Holds,
             seed: None,
             tie_break: None,

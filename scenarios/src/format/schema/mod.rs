@@ -10,6 +10,7 @@ mod check_text;
 mod constructors;
 mod fault_plan;
 pub(crate) mod load;
+pub(crate) mod metrics;
 mod model;
 mod model_text;
 pub mod registry;
@@ -82,13 +83,16 @@ pub struct Scenario {
     pub runtime: RuntimeSpec,
     /// Length of the run and its phases.
     pub run: RunSpec,
-    /// Checks to evaluate. Default: none.
+    /// Checks to evaluate. A bound on a metric is a check too: `p99 < 80ms`. Default: none.
     #[serde(default)]
     pub checks: Vec<CheckSpec>,
     /// Checks that apply only to the unmodified scenario. A run with changed settings (`--set`) skips them. Default:
     /// none.
     #[serde(default, skip_serializing_if = "Vec::is_empty", alias = "shows")]
     pub demonstrates: Vec<CheckSpec>,
+    /// Metrics to measure and print besides the usual ones, such as `write_p95`. Default: none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub metrics: Vec<String>,
     /// Expected outcome of the checks. Default: `Holds`.
     #[serde(default)]
     pub expect: Expect,
@@ -447,12 +451,6 @@ impl Scenario {
         self.checks.iter().chain(&self.demonstrates)
     }
 
-    /// Returns false for a metric that would mislead. Real processes compute in no simulated time, so they have no throughput.
-    pub(crate) fn has_metric(&self, name: &str) -> bool {
-        self.model.external().is_none()
-            || checks::metric::kind(name) != Some(checks::metric::declaration::Kind::Throughput)
-    }
-
     /// Returns whether the check with this name needs a verdict in only one run of an exploration.
     #[must_use]
     pub fn is_sometimes_check(&self, name: &str) -> bool {
@@ -475,18 +473,6 @@ impl Scenario {
     /// Returns the machines of a run, with the load under which it begins.
     pub(crate) fn loaded_machines(&self) -> Cluster {
         Cluster { load: OpeningLoad::of(&self.clients), ..self.cluster.machines() }
-    }
-
-    /// Returns the override that makes the parts of a graph report their metrics, unless they already do.
-    #[must_use]
-    pub fn monitoring(&self) -> Option<String> {
-        const WINDOWS_MAX: u64 = 600;
-        let (length, second) = (self.run.schedule().end_at, SimDuration::secs(1));
-        let window = match length < SimDuration::secs(10) {
-            true => SimDuration::ms(100),
-            false => SimDuration::secs(length.0.div_ceil(WINDOWS_MAX * second.0)),
-        };
-        self.model.get().capabilities().planning?.monitoring(window)
     }
 
     /// Returns the model's settings in each version.

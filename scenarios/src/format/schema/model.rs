@@ -13,7 +13,7 @@ use models::interface::progress::Promise;
 use models::interface::runnable::Runnable;
 use models::interface::runtime::Runtime;
 use models::interface::spans::SpanKind;
-use models::interface::{Cluster, Delays, Knob, Model};
+use models::interface::{Cluster, CommonQuantity, Delays, Knob, Model};
 use sim_core::clients::ClientConfig;
 use sim_core::records::audit::Contract;
 use sim_core::records::terminology::MethodNames;
@@ -69,6 +69,8 @@ pub trait AnyModel: Any + fmt::Debug + Send + Sync + erased_serde::Serialize {
     fn time_passes(&self, delays: &Delays) -> bool;
     /// See [`Model::memory`].
     fn memory(&self, cluster: &Cluster) -> u64;
+    /// See [`Model::quantities`].
+    fn quantities(&self) -> &'static [(CommonQuantity, &'static str)];
     /// See [`Model::planned`].
     fn planned(&self) -> Vec<(String, SimDuration, SimDuration)>;
     /// See [`Model::span_kinds`].

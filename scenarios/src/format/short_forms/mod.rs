@@ -6,6 +6,7 @@
 //!
 //! [`Scenario`]: crate::format::schema::Scenario
 
+pub(crate) mod bounds;
 mod client_groups;
 mod contract;
 mod edges;
@@ -47,7 +48,8 @@ pub(crate) fn expand(document: &mut Document, overrides: &[String]) -> Result<()
     let users = client_groups::user_nodes(document.root());
     let users = if of_clients.is_empty() { users } else { users.min(written_users) };
     client_groups::expand(document, &entry_points, users)?;
-    of_clients.into_iter().try_for_each(|line| document.apply(line))
+    of_clients.into_iter().try_for_each(|line| document.apply(line))?;
+    bounds::expand(document)
 }
 
 /// Adds the values that a text implies, so that overrides can address them.

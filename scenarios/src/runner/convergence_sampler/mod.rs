@@ -17,6 +17,7 @@ use models::interface::runnable::{ClusterSample, Convergence, SampleKind, Simula
 use sim_core::records::Record;
 use sim_core::{Peer, SimDuration, Time};
 
+use crate::format::schema::metrics::AGREEMENT;
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::runner::deadlocks::DeadlockWatch;
 use early_end::EarlyEnd;
@@ -55,10 +56,11 @@ pub struct ReplicaSampler {
 
 impl ReplicaSampler {
     /// Creates the sampler for a scenario. It compares replicas only at the end, unless the scenario has a `ReplicasConverge`
-    /// check.
+    /// check or asks for the time until they agree.
     pub(crate) fn of(scenario: &Scenario, end: Time) -> ReplicaSampler {
         let checks_agreement =
-            scenario.all_checks().any(|check| matches!(check, CheckSpec::ReplicasConverge(_)));
+            scenario.all_checks().any(|check| matches!(check, CheckSpec::ReplicasConverge(_)))
+                || scenario.requested_metrics().any(|name| name == AGREEMENT);
         let often = checks_agreement && scenario.model.get().constants().replicated;
         ReplicaSampler {
             is_periodic: often,

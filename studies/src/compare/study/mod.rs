@@ -74,8 +74,7 @@ impl Study {
     /// # Errors
     /// Fails if a candidate is invalid, or the options contradict each other.
     pub fn new(mut request: Request, on_completion: &dyn Fn(Completion<'_>)) -> Result<Study, ScenarioError> {
-        plan::resolve_names(&mut request, on_completion)?;
-        let plan = plan::plan(&request, on_completion)?;
+        let plan = plan::plan(&mut request, on_completion)?;
         let Request { scenarios, overrides, vary, change, gates, seeds, bad_days, is_for_review, .. } =
             request;
         let bad_day_seeds = bad_days.then(|| seeds.map_or(BAD_DAY_SEEDS, |seeds| seeds.end - seeds.start));

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use checks::metric::failure_rate::FailureRate;
 use scenarios::campaigns::Candidate;
 use scenarios::campaigns::seeds::SeedShard;
 use scenarios::format::error::ScenarioError;
@@ -9,14 +10,14 @@ use scenarios::resolve::load;
 
 use super::Request;
 use crate::compare::dominance::MARGIN;
-use crate::compare::file::sources;
+use crate::compare::file::{Settings, sources};
 use crate::compare::judged::{has_unknowns, main_metrics};
 use crate::compare::{Gate, Plan, Source, candidates, reject_duplicates};
 use crate::findings::saved_run::AFTER;
 use crate::looks::{BOUND_SEEDS_MIN, GATE_SEEDS_MIN, Looks};
 use crate::options::goal::Requirement;
 use crate::options::metric::Metric;
-use crate::options::metric_names::{self, Completion};
+use crate::options::metric_names::{self, Completion, Resolver, TypedNames};
 use crate::options::vacuous;
 use crate::refuse;
 
@@ -26,22 +27,40 @@ const PRECISION_SEEDS_MAX: u64 = 100_000;
 /// With a precision, the minimum number of seeds to run before deciding how many more are needed.
 const FIRST_STAGE_MIN: u64 = 40;
 
-/// Completes the names of metrics, and replaces the names of checks by those of their failure rates.
-pub(super) fn resolve_names(
+/// Gives all metrics their full names, and returns the options of a comparison file with such names too.
+fn resolve_names(
     request: &mut Request,
+    (sources, mut settings): (&[Source], Settings),
     on_completion: &dyn Fn(Completion<'_>),
-) -> Result<(), ScenarioError> {
-    let sources = sources(&request.scenarios).map(|(all, _)| all).unwrap_or_default();
-    let scenarios: Vec<String> = sources.into_iter().map(|source| source.scenario).collect();
-    let bounds = request.bounds.iter_mut().flat_map(|bound| [&mut bound.metric, &mut bound.text]);
-    let gates = request.gates.iter_mut().flat_map(|gate| [&mut gate.metric, &mut gate.text]);
-    let texts = request.metrics.iter_mut().chain(bounds).chain(gates);
-    metric_names::resolve(&scenarios, &mut request.overrides, texts, on_completion)
+) -> Result<(Settings, TypedNames), ScenarioError> {
+    let scenarios = sources.iter().map(|source| (source.scenario.as_str(), source.overrides.as_slice()));
+    let mut resolver = Resolver::new(scenarios, &mut request.overrides, on_completion);
+    request.metrics.iter_mut().try_for_each(|text| resolver.metric_or_check(text))?;
+    request.bounds.iter_mut().try_for_each(|bound| resolver.bound(bound))?;
+    for gate in &mut request.gates {
+        resolver.metric_or_check(&mut gate.text)?;
+        *gate = gate.text.parse().or_else(refuse)?;
+    }
+    // A file's failure rates already have the current names of their checks.
+    let is_open = |name: &str| FailureRate::of_metric(name).is_none();
+    for metric in settings.metrics.iter_mut().filter(|own| request.metrics.is_empty() && is_open(&own.name)) {
+        resolver.metric_or_check(&mut metric.text)?;
+        let Ok(resolved) = metric.text.parse();
+        *metric = resolved;
+    }
+    for bound in settings.bounds.iter_mut().filter(|own| request.bounds.is_empty() && is_open(&own.metric)) {
+        resolver.bound(bound)?;
+    }
+    Ok((settings, resolver.typed))
 }
 
 /// Builds the plan, with defaults from the comparison file.
-pub(super) fn plan(request: &Request, on_completion: &dyn Fn(Completion<'_>)) -> Result<Plan, ScenarioError> {
+pub(super) fn plan(
+    request: &mut Request,
+    on_completion: &dyn Fn(Completion<'_>),
+) -> Result<Plan, ScenarioError> {
     let (mut sources, settings) = sources(&request.scenarios)?;
+    let (settings, typed_names) = resolve_names(request, (&sources, settings), on_completion)?;
     for source in &mut sources {
         add_checks(request, source, on_completion);
     }
@@ -70,19 +89,8 @@ pub(super) fn plan(request: &Request, on_completion: &dyn Fn(Completion<'_>)) ->
     }
     let default_seeds = 1..settings.seeds.unwrap_or(DEFAULT_SEEDS).saturating_add(1);
     let seeds = request.seeds.clone().unwrap_or(default_seeds);
-    let mut metrics = if request.metrics.is_empty() { settings.metrics } else { metrics(&request.metrics)? };
-    if metrics.is_empty() && request.bad_days {
-        metrics = main_metrics();
-    }
-    for gate in &request.gates {
-        if !metrics.iter().any(|metric| metric.name == gate.metric) {
-            metrics.push(Metric::known(&gate.metric));
-        }
-    }
     let bounds = if request.bounds.is_empty() { settings.bounds } else { request.bounds.clone() };
-    if !bounds.is_empty() && metrics.is_empty() {
-        return refuse("--require requires --metric");
-    }
+    let metrics = compared(request, settings.metrics, &bounds)?;
     let precision = request.precision.or(settings.precision).filter(|share| *share > 0.0);
     check_precision(request, precision, &metrics, seeds.end - seeds.start)?;
     check_bounds(request, &bounds, precision.is_some(), seeds.end - seeds.start)?;
@@ -97,6 +105,7 @@ pub(super) fn plan(request: &Request, on_completion: &dyn Fn(Completion<'_>)) ->
         looks: request.seeds_max.map_or_else(Looks::default, Looks::up_to),
         part: request.shard.unwrap_or(SeedShard::WHOLE),
         margin: request.margin.or(settings.margin).unwrap_or(MARGIN),
+        typed_names,
     };
     if !request.gates.is_empty() {
         check_pairs(&plan, !request.change.is_empty())?;
@@ -108,6 +117,26 @@ pub(super) fn plan(request: &Request, on_completion: &dyn Fn(Completion<'_>)) ->
         );
     }
     Ok(plan)
+}
+
+/// Returns the metrics to compare: the request's, else the file's, else those of the bounds. Each gate adds its own.
+fn compared(
+    request: &Request,
+    of_file: Vec<Metric>,
+    bounds: &[Requirement],
+) -> Result<Vec<Metric>, ScenarioError> {
+    let mut all = if request.metrics.is_empty() { of_file } else { metrics(&request.metrics)? };
+    if all.is_empty() && request.bad_days {
+        all = main_metrics();
+    }
+    let is_open = all.is_empty();
+    let gated = request.gates.iter().map(|gate| Metric::known(&gate.metric));
+    for metric in gated.chain(bounds.iter().filter(|_| is_open).map(Metric::bounded)) {
+        if all.iter().all(|other| other.name != metric.name) {
+            all.push(metric);
+        }
+    }
+    Ok(all)
 }
 
 /// Rejects a change that would pass a gate without a test.

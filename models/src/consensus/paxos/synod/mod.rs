@@ -13,7 +13,7 @@ use sim_core::{Call, ConfigError, Node, NodeGroup, RoleClass, Terminology};
 
 use crate::interface::capabilities::Capabilities;
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
-use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, CommonQuantity, Model, NodeState, StateView, Vocabulary};
 pub use config::Synod;
 use learner::Invariants;
 use node::Agent;
@@ -25,6 +25,10 @@ impl Model for Synod {
     const NAME: &'static str = "Synod";
     const SUMMARY: &'static str =
         "single-decree Paxos: proposers, acceptors and learners choose one value (Lamport 1998, 2001)";
+
+    fn quantities(&self) -> &'static [(CommonQuantity, &'static str)] {
+        &[]
+    }
 
     const WORDS: Option<Vocabulary> = Some(Vocabulary {
         roles: &["proposer", "acceptor", "learner"],

@@ -25,7 +25,7 @@ use sim_core::{Call, ConfigError, NodeGroup, Peer, Terminology, Time};
 use crate::interface::capabilities::{Probes, diskless};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
-use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, CommonQuantity, Model, NodeState, StateView, Vocabulary};
 pub use config::{Plumtree, Tree};
 use node::{NodeConfig, PlumtreeNode};
 
@@ -36,6 +36,13 @@ impl Model for Plumtree {
     const NAME: &'static str = "Plumtree";
     const SUMMARY: &'static str =
         "broadcast along a tree that gossip repairs, over HyParView's partial views (SRDS'07, DSN'07)";
+
+    fn quantities(&self) -> &'static [(CommonQuantity, &'static str)] {
+        &[
+            (CommonQuantity::ConvergenceTime, "update_ms_last"),
+            (CommonQuantity::DetectionTime, "first_suspicion_ms"),
+        ]
+    }
 
     const WORDS: Option<Vocabulary> = Some(Vocabulary {
         roles: &[],

@@ -22,7 +22,7 @@ use sim_core::{Call, ConfigError, NodeGroup, Peer, SimDuration, Terminology};
 use crate::interface::capabilities::{Probes, diskless};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
-use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, CommonQuantity, Model, NodeState, StateView, Vocabulary};
 pub use config::{CallSchedule, Exchange, Feedback, Rumor, StopRule};
 use node::{NodeConfig, RumorNode};
 
@@ -33,6 +33,10 @@ impl Model for Rumor {
     const NAME: &'static str = "Rumor";
     const SUMMARY: &'static str =
         "rumor mongering in all variants of Demers et al. (PODC'87): one rumor, random calls";
+
+    fn quantities(&self) -> &'static [(CommonQuantity, &'static str)] {
+        &[(CommonQuantity::ConvergenceTime, "delay_ms_last")]
+    }
 
     const WORDS: Option<Vocabulary> = Some(Vocabulary {
         roles: &[],

@@ -14,7 +14,9 @@ use super::options::{Backoff, Options};
 use super::{Member, PartitionedLog, view};
 use crate::interface::capabilities::{Capabilities, ClientRules, Sizing};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
-use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary};
+use crate::interface::{
+    Cluster, CommonQuantity, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary,
+};
 use crate::messaging::knobs::sooner;
 pub use config::{Kafka, KafkaGroup};
 use node::{KafkaNode, KafkaNodeConfig};
@@ -97,6 +99,11 @@ impl Model for Kafka {
 
     const NAME: &'static str = "Kafka";
     const SUMMARY: &'static str = "Apache Kafka with its producer and consumers, with its names and defaults";
+
+    fn quantities(&self) -> &'static [(CommonQuantity, &'static str)] {
+        self.log().quantities()
+    }
+
     const WORDS: Option<Vocabulary> = PartitionedLog::WORDS;
     const REPLICATED: bool = PartitionedLog::REPLICATED;
     const HOOKS: ModelHooks<Self> = ModelHooks {

@@ -37,7 +37,7 @@ use sim_core::{
 use crate::consensus::raft::{self, Raft, RaftConfig};
 use crate::interface::capabilities::{Capabilities, ClientRules};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
-use crate::interface::{Cluster, Knob, Model, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, CommonQuantity, Knob, Model, NodeState, StateView, Vocabulary};
 use crate::messaging::knobs::sooner;
 use crate::messaging::queue::{self, TaskQueue};
 use broker::Broker;
@@ -134,6 +134,14 @@ impl Model for RabbitMq {
 
     const NAME: &'static str = "RabbitMq";
     const SUMMARY: &'static str = "a classic, mirrored or quorum queue of RabbitMQ and its client libraries, with their names and defaults";
+
+    fn quantities(&self) -> &'static [(CommonQuantity, &'static str)] {
+        &[
+            (CommonQuantity::LostWrites, "jobs_lost"),
+            (CommonQuantity::Duplicates, "tasks_repeated"),
+            (CommonQuantity::Lag, "lag_max"),
+        ]
+    }
 
     const WORDS: Option<Vocabulary> = Some(Vocabulary { roles: &ROLES, marks: &MARKS, messages: &MESSAGES });
     const HOOKS: ModelHooks<Self> =

@@ -1,0 +1,85 @@
+//! The metrics that a run measures only if its scenario asks for them, so that other runs pay nothing.
+//!
+//! A [`Selection`] is a figure of some operations in some phase, such as the 95th percentile of the reads' latency.
+
+mod logs;
+mod selection;
+#[cfg(test)]
+mod tests;
+mod values;
+
+use std::ops::Range;
+
+use sim_core::Time;
+use sim_core::records::Record;
+
+use super::declaration::{Kind, Quantity, Unended, Unit};
+use super::descriptor::{self, Declared};
+use super::unfinished::Measured;
+use super::{MetricDescriptor, Metrics, Phases, family};
+pub use selection::{Figure, Phase, Selection, Statistic, is_kind_or_client};
+
+/// Prefix of the metrics that count marks (named events that a model reports).
+pub const MARK_PREFIX: &str = "mark_";
+
+const DECLARED: &[Declared] = &[
+    Quantity::new(Kind::Latency, Unit::Milliseconds(Unended::AtAge))
+        .less("latency_ms_p<n>", "any percentile of latency, such as p95 or p9999"),
+    Quantity::new(Kind::Operations, Unit::Count).less("errors", "operations that did not succeed"),
+    Quantity::new(Kind::Calls, Unit::Count)
+        .less("retries", "attempts beyond one for each call, hedges included"),
+    Quantity::new(Kind::Waste, Unit::Count)
+        .less("duplicates", "repeated effects in all consumer groups, or else repeated records in all logs"),
+    Quantity::new(Kind::Backlog, Unit::Count).less(
+        "lag_max",
+        "maximum number of unhandled records, in the consumer group that is furthest behind",
+    ),
+    Quantity::new(Kind::Backlog, Unit::Ratio)
+        .less("lag_mean", "mean number of unhandled records, in the consumer group that is furthest behind"),
+];
+
+/// The metrics that only a request brings about. A custom metric may take one of these names.
+pub const METRICS: &[MetricDescriptor] = &descriptor::flat::<{ DECLARED.len() }>(&[DECLARED]);
+
+/// Returns the descriptor that gives the kind, the unit and the direction of a requested metric.
+pub(super) fn descriptor(name: &str) -> Option<&'static MetricDescriptor> {
+    let name = match Selection::parse(name) {
+        Some(Selection { figure: Figure::Latency(_), .. }) => return METRICS.first(),
+        Some(selection) => selection.figure.word(),
+        None => name,
+    };
+    METRICS[1..].iter().chain(super::METRICS).find(|metric| metric.name == name)
+}
+
+/// Adds a metric that `measured` lacks, if the run has it. Clients generate load during `load`.
+pub fn measure(name: &str, record: &Record, phases: &Phases, load: &Range<Time>, measured: &mut Measured) {
+    if measured.metrics.contains_key(name) {
+        return;
+    }
+    let Measured { metrics, upper_bounds, .. } = measured;
+    let value = if let Some(selection) = Selection::parse(name) {
+        let Some((value, upper)) = values::of(&selection, record, phases, load) else { return };
+        upper_bounds.extend((value < upper).then(|| (name.to_string(), upper)));
+        Some(value)
+    } else if let Some(mark) = name.strip_prefix(MARK_PREFIX) {
+        Some(record.marks.get(mark).map_or(0.0, |count| *count as f64))
+    } else if let Some(("lost_writes" | "lost_writes_<part>", part)) = family(name) {
+        logs::lost(record, part)
+    } else {
+        match name {
+            "duplicates" => of_groups(metrics, "repeats_<group>")
+                .reduce(|sum, repeats| sum + repeats)
+                .or_else(|| logs::repeated(record)),
+            "lag_max" => of_groups(metrics, "lag_<group>_max").reduce(f64::max),
+            "lag_mean" => of_groups(metrics, "lag_<group>_mean").reduce(f64::max),
+            _ => None,
+        }
+    };
+    metrics.extend(value.map(|value| (name.to_string(), value)));
+}
+
+/// Returns the value of each consumer group in one family of metrics.
+fn of_groups<'m>(metrics: &'m Metrics, pattern: &'static str) -> impl Iterator<Item = f64> + 'm {
+    let family = MetricDescriptor::neutral(pattern, "");
+    metrics.iter().filter(move |(name, _)| family.matches(name)).map(|(_, value)| *value)
+}

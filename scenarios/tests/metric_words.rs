@@ -1,0 +1,181 @@
+//! Tests the values of the metrics that runs measure on request, and the common quantities of every model.
+
+use std::collections::BTreeSet;
+
+use models::interface::CommonQuantity;
+use scenarios::catalog::models;
+use scenarios::format::validated::ValidScenario;
+use scenarios::resolve::load;
+use scenarios::runner::{Outcome, RunOptions, run};
+use sim_core::{Call, Entry, Time, Value};
+
+fn loaded(name: &str, set: &[&str]) -> ValidScenario {
+    load(name, &Vec::from_iter(set.iter().map(ToString::to_string))).unwrap_or_else(|error| panic!("{error}"))
+}
+
+/// Runs a scenario that asks for `words`, and returns their values.
+fn ask(scenario: &ValidScenario, words: &[&str]) -> (Outcome, Vec<Option<f64>>) {
+    let asking = scenario.with(&[format!("metrics={words:?}")]).unwrap_or_else(|error| panic!("{error}"));
+    let outcome = run(&asking, asking.seed(), &RunOptions { unchecked: true });
+    let values = asking.scenario.metrics.iter().map(|name| outcome.metrics.get(name).copied()).collect();
+    (outcome, values)
+}
+
+fn sorted_ms<'a>(entries: impl Iterator<Item = &'a Entry>) -> Vec<f64> {
+    let mut all: Vec<f64> = entries
+        .filter(|entry| entry.is_ok())
+        .map(|entry| entry.completed.since(entry.invoked).as_ms_f64())
+        .collect();
+    all.sort_by(f64::total_cmp);
+    all
+}
+
+fn assert_close(words: &[&str], found: &[Option<f64>], expected: &[f64]) {
+    for ((word, found), expected) in words.iter().zip(found).zip(expected) {
+        assert!(
+            found.is_some_and(|found| (found - expected).abs() < 1e-6),
+            "{word}: {found:?}, not {expected}"
+        );
+    }
+}
+
+#[test]
+fn a_selection_has_the_value_that_the_history_gives() {
+    let fault = r#"faults=[(when: At("1s"), target: Role("leader"), fault: Isolate, duration: Fixed("1s"))]"#;
+    let scenario = loaded("raft/healthy", &[fault, "run.duration=3s", "clients[0].retry.attempts=2"]);
+    let words = [
+        "read_p95_during",
+        "write_mean_before",
+        "max_after",
+        "errors",
+        "write_availability_during",
+        "throughput_during",
+        "retries",
+    ];
+    let (outcome, found) = ask(&scenario, &words);
+    let (from, until) = (Time(1_000_000_000), Time(2_000_000_000));
+    let all = || outcome.record.history.entries.iter();
+    let during = || all().filter(|entry| (from..until).contains(&entry.invoked));
+    let is_write = |entry: &&Entry| matches!(entry.operation.call, Call::Write(_));
+    let reads = sorted_ms(during().filter(|entry| entry.operation.call == Call::Read));
+    let writes = sorted_ms(all().filter(is_write).filter(|entry| entry.invoked < from));
+    let errors = outcome.metrics["operations_failed"] + outcome.metrics["operations_unknown"];
+    let expected = [
+        reads[(reads.len() * 95).div_ceil(100) - 1],
+        writes.iter().sum::<f64>() / writes.len() as f64,
+        sorted_ms(all().filter(|entry| entry.invoked >= until)).pop().expect("a success"),
+        errors,
+        sorted_ms(during().filter(is_write)).len() as f64 / during().filter(is_write).count() as f64,
+        all().filter(|entry| entry.is_ok() && (from..until).contains(&entry.completed)).count() as f64,
+        all().map(|entry| f64::from(entry.attempts) - 1.0).sum(),
+    ];
+    assert!(errors > 0.0);
+    assert_close(&words, &found, &expected);
+
+    let plain = run(&scenario, scenario.seed(), &RunOptions { unchecked: true });
+    assert_eq!(plain.record.fingerprint, outcome.record.fingerprint);
+    assert_eq!(plain.metrics.len() + words.len(), outcome.metrics.len());
+}
+
+#[test]
+fn a_graph_counts_errors_and_retries_without_a_window() {
+    let text = r#"(
+        model: Service(services: {
+            "web": (steps: [Call(to: "cart", policies: [Retry(attempts: 3)])]),
+            "cart": (steps: [Work("1ms"), Fail("100%")]),
+        }),
+        load: {"web": "20/s"},
+        run: (duration: "1s", drain: "5s"),
+    )"#;
+    let scenario = ValidScenario::parse("graph", text, &[]).unwrap_or_else(|error| panic!("{error}"));
+    let words = ["web_errors", "cart_errors", "web_to_cart_errors", "web_to_cart_retries", "retries"];
+    let (outcome, found) = ask(&scenario, &words);
+    assert_close(&words, &found, &[1.0, 3.0, 1.0, 2.0, 2.0].map(|each| each * outcome.metrics["operations"]));
+}
+
+#[test]
+fn a_log_counts_its_lost_records_and_times_its_appends_as_writes() {
+    let scenario = loaded("log/acks-one-loses-writes", &["clients[0].count=1", "clients[1].load.rate=5/s"]);
+    let words = ["lost_writes", "write_max"];
+    let (outcome, found) = ask(&scenario, &words);
+    let all = || outcome.record.history.entries.iter();
+    let is_lost = |append: &&Entry| {
+        let Call::Append(value) = &append.operation.call else { return false };
+        let is_read =
+            |read: &&Entry| read.operation.call == Call::Read && read.operation.key == append.operation.key;
+        let last = all().filter(is_read).filter_map(Entry::value).next_back();
+        append.is_ok() && matches!(last, Some(Value::List(items)) if !items.contains(value))
+    };
+    let lost = all().filter(is_lost).count() as f64;
+    let slowest =
+        sorted_ms(all().filter(|entry| entry.operation.call != Call::Read)).pop().expect("an append");
+    assert!(lost > 0.0);
+    assert_close(&words, &found, &[lost, slowest]);
+}
+
+/// A scenario of each model, and the common quantities that it has besides `messages`. `clients` stands for the first six.
+const MEASURED: &[(&str, &str)] = &[
+    ("lesson/retry-helps", "clients"),
+    ("lesson/cap-stale-read", "clients stale_reads lost_writes lag convergence_time"),
+    ("crdt/registers", "clients stale_reads lost_writes lag convergence_time"),
+    ("lesson/raft-replication", "clients"),
+    ("product/etcd", "clients stale_reads lost_writes lag convergence_time"),
+    ("paxos/ignored-proposals", "clients"),
+    ("lesson/paxos-decree", ""),
+    ("zab/local-reads", "clients"),
+    ("product/zookeeper", "clients lost_writes"),
+    ("lesson/byzantine-phases", "clients"),
+    ("chain/healthy", "clients"),
+    ("solo/restart", "clients stale_reads lag convergence_time"),
+    ("replication/split-brain-without-fencing", "clients lost_writes"),
+    ("product/patroni", "clients lost_writes"),
+    ("product/sentinel", "clients lost_writes"),
+    ("lock/lost-lease", "clients"),
+    ("contention/backoff-full", ""),
+    ("puzzle/commit-dirty-read", "clients"),
+    ("log/retries-out-of-order", "clients lost_writes duplicates convergence_time"),
+    ("product/kafka", "clients"),
+    ("queue/lost-with-worker", "clients lost_writes duplicates lag"),
+    ("product/rabbitmq", "clients lost_writes duplicates lag"),
+    ("lesson/gossip-rumor", "convergence_time"),
+    ("gossip/partition-heals", "convergence_time"),
+    ("gossip/average", "convergence_time"),
+    ("gossip/plumtree-repair", "convergence_time detection_time"),
+    ("puzzle/gossip-tune", "detection_time"),
+    ("lesson/gossip-refute", "convergence_time"),
+    ("product/memberlist", "convergence_time detection_time"),
+];
+
+#[test]
+fn each_model_measures_a_common_quantity_or_says_that_it_does_not() {
+    let mut untested: BTreeSet<&str> = models().iter().map(|model| model.name).collect();
+    let mut wrong = Vec::new();
+    for (name, expected) in MEASURED {
+        let scenario = loaded(name, &[]);
+        untested.remove(scenario.scenario.model.name());
+        let words = scenario.scenario.metric_words();
+        let all = || CommonQuantity::ALL.iter().map(|quantity| quantity.name());
+        let declared: Vec<&str> = all().filter(|word| words.resolve(word).is_ok()).collect();
+        let (outcome, values) = ask(&scenario, &declared);
+        let measured =
+            Vec::from_iter(declared.iter().zip(values).filter_map(|(word, value)| value.map(|_| *word)));
+        let seen = words.clone().with_seen(outcome.metrics.into_keys().collect());
+        for word in all().filter(|word| !measured.contains(word)) {
+            let error = words.resolve(word).map_or_else(|error| error, |full| seen.absent(word, &full));
+            assert!(
+                error.message.contains("does not measure that") && error.meant.is_none(),
+                "{name}: {error:?}"
+            );
+        }
+        let found = measured
+            .join(" ")
+            .replace("availability error_rate errors throughput latency downtime", "clients");
+        if found.strip_suffix("messages").map(str::trim) != Some(expected) {
+            wrong.push(format!("{name}: {found}"));
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    // These two run a user's programs.
+    untested.retain(|model| !["Program", "Servers"].contains(model));
+    assert!(untested.is_empty(), "{untested:?}");
+}
