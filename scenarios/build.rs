@@ -8,6 +8,7 @@ use std::{env, fs, io};
 fn main() -> io::Result<()> {
     embed("library")?;
     embed("comparisons")?;
+    ["metric", "setting", "fault", "model"].into_iter().try_for_each(synonyms)?;
     println!("cargo::rustc-env=SQUALL_SOURCES={:016x}", sources()?);
     Ok(())
 }
@@ -75,6 +76,25 @@ fn embed(folder: &str) -> io::Result<()> {
     }
     code.push(']');
     fs::write(PathBuf::from(variable("OUT_DIR")).join(format!("{folder}.rs")), code)
+}
+
+/// Generates the list of the glossary's names that have this field. The page's engine reads scenarios, and is too small for the
+/// whole glossary.
+fn synonyms(field: &str) -> io::Result<()> {
+    let path = PathBuf::from(variable("CARGO_MANIFEST_DIR")).join("src/catalog/glossary/terms.ron");
+    println!("cargo::rerun-if-changed={}", path.display());
+    let mut code = String::from("&[\n");
+    for line in fs::read_to_string(path)?.lines() {
+        let Some((before, rest)) = line.split_once(&format!(" {field}: \"")) else { continue };
+        let meaning = rest.split('"').next().unwrap_or_default();
+        // A term's line begins with its name, and then its aliases.
+        let names = before.split_once(']').or(before.split_once(',')).map_or(before, |(names, _)| names);
+        for name in names.split('"').skip(1).step_by(2) {
+            writeln!(code, "    ({name:?}, {meaning:?}),").map_err(io::Error::other)?;
+        }
+    }
+    code.push(']');
+    fs::write(PathBuf::from(variable("OUT_DIR")).join(format!("{field}_synonyms.rs")), code)
 }
 
 #[expect(

@@ -13,6 +13,7 @@ use crate::format::escape::file_argument;
 use crate::format::schema::registry;
 use crate::format::validated::ValidScenario;
 use crate::format::{input, library};
+use crate::synonyms;
 use crate::syntax::{Document, Kind, Node, letters};
 use crate::teaching::Link;
 
@@ -92,18 +93,16 @@ fn nth_capsule(name: &str) -> Option<Result<Capsule, ScenarioError>> {
 fn of_model(name: &str) -> Option<(&'static str, String)> {
     let name =
         letters(name.strip_suffix(library::HEALTHY).and_then(|name| name.strip_suffix('/')).unwrap_or(name));
-    let model = registry::models()
-        .entries
-        .iter()
-        .find(|model| letters(model.name) == name && !model.is_of_programs)?;
+    let models = || registry::models().entries.iter().filter(|model| !model.is_of_programs);
+    let named = |name: &str| models().find(|model| letters(model.name) == name);
+    let model = named(&name).or_else(|| named(synonyms::MODELS.meaning_of(&name)?))?;
     let rest = r#"nodes: 3, load: "100/s", duration: "10s", drain: "2s", checks: [Invariants]"#;
     let own = library::healthy(model.name).and_then(|name| Some((name, library::text(name)?.into())));
     Some(own.unwrap_or_else(|| (model.name, format!("(model: {}(), {rest})", model.name))))
 }
 
-/// Loads and validates a scenario, given its library name, a model's name, the path of a scenario or capsule file, or a link from the
-/// player. A file is RON, YAML or JSON, and `-` is standard input. Applies `path=value` overrides, whose
-/// paths may be short names.
+/// Loads and validates a scenario, given its library name, a model's name, the path of a scenario or capsule file, or a link
+/// from the player. A file is RON, YAML or JSON, and `-` is standard input. Applies `name=value` overrides, as users type them.
 ///
 /// # Errors
 /// The scenario is missing, unreadable or invalid.

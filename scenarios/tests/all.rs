@@ -1,5 +1,6 @@
 //! All integration tests of this crate, in one binary.
 
+mod common_settings;
 mod defaults;
 mod determinism;
 mod errors;
@@ -7,6 +8,7 @@ mod graph;
 mod ignored;
 mod library;
 mod metric_laws;
+mod metric_words;
 mod mutations;
 mod objectives;
 mod old_defaults;

@@ -84,7 +84,7 @@ fn check(words: &[String]) -> Result<(), CliError> {
             let study = compare::study(args, &|_| {})?;
             Ok(quietly(|| study.plan.check_metrics())?)
         }
-        Command::Capacity(args) => limits::capacity::study(args).map(drop),
+        Command::Capacity(args) => limits::capacity::study(args, &|_| {}).map(drop),
         Command::Show(args) => Ok(crate::conversion::source_text(&args.name).map(drop)?),
         _ => {
             let (scenarios, overrides) =

@@ -1,6 +1,7 @@
 //! Turns the overrides that a user types into overrides with full paths: common settings, short names and faults.
 
-use sim_core::Routing;
+use sim_core::faults::PlannedFault;
+use sim_core::{Describe as _, Routing};
 
 use super::short_names;
 use crate::format::error::ScenarioError;
@@ -55,7 +56,10 @@ pub fn expand(scenario: ValidScenario, overrides: &[String]) -> Result<Expanded,
     let kept_load = stated_load.filter(|_| sets(Word::Clients) && !sets(Word::Load));
     let mut lines: Vec<&String> = overrides.iter().chain(&kept_load).collect();
     let is_part = |line: &str| name_of(line).strip_prefix(FAULT).is_some_and(|rest| rest.starts_with('.'));
-    lines.sort_by_key(|line| name_of(line) == Word::Load.name() || is_part(line));
+    let is_load = |name: &str| {
+        name == Word::Load.name() || Word::for_synonym(name).is_some_and(|word| word == Word::Load.name())
+    };
+    lines.sort_by_key(|line| is_load(name_of(line)) || is_part(line));
     lines.into_iter().try_for_each(|line| expansion.add(line))?;
     Ok(expansion.with_followers(&before))
 }
@@ -77,13 +81,20 @@ impl Expansion {
         }
         // With a capital, as in `web.Timeout`, a name is first that of a policy.
         let is_word = Word::of(name).is_some_and(|(_, word)| name.ends_with(word.name()));
-        if is_word && self.add_word(line)? {
+        if is_word && self.add_word(name, line)? {
             return Ok(());
         }
-        match self.add_path(line) {
-            Err(_) if !is_word && self.add_word(line)? => Ok(()),
-            result => result,
+        let other = Word::for_synonym(name).unwrap_or(name.into());
+        match self.path_of(line) {
+            Ok(None) if is_word || Word::of(&other).is_none() || self.tried(line).is_ok() => {
+                self.push(line.into())
+            }
+            Ok(Some(path)) => self.add_path(line, path),
+            _ if !is_word && self.add_word(&other, line)? => {}
+            Ok(None) => self.push(line.into()),
+            Err(error) => return Err(error),
         }
+        Ok(())
     }
 
     fn read(&mut self, reading: Reading) {
@@ -104,21 +115,26 @@ impl Expansion {
         }
     }
 
-    /// Adds an override with a full path or a short name.
-    fn add_path(&mut self, line: &str) -> Result<(), ScenarioError> {
-        let tried = self.valid.with(&[&self.pending[..], &[line.to_string()]].concat());
-        let name = name_of(line);
+    fn tried(&self, line: &str) -> Result<ValidScenario, ScenarioError> {
+        self.valid.with(&[&self.pending[..], &[line.to_string()]].concat())
+    }
+
+    /// Returns the path for which the name in an override stands, if that is a short name.
+    fn path_of(&self, line: &str) -> Result<Option<String>, ScenarioError> {
+        let Err(error) = self.tried(line) else { return Ok(None) };
         // The name may be of a setting that an earlier override fails to create.
         let first_error = |own| self.valid.with(&self.pending).err().filter(is_of_a_value).unwrap_or(own);
-        let found =
-            tried.err().map(|error| short_names::path_of(&self.valid, line, &error).map_err(first_error));
-        let Some(path) = found.transpose()?.flatten() else { return Ok(self.push(line.into())) };
-        if self.is_rate_of_each(&path) {
+        short_names::path_of(&self.valid, line, &error).map_err(first_error)
+    }
+
+    fn add_path(&mut self, line: &str, path: String) {
+        let name = name_of(line);
+        self.push(format!("{path}{}", &line[line.find(name).unwrap_or(0) + name.len()..]));
+        let is_rate = self.is_rate_of_each(&path);
+        self.read(Reading::Name { name: name.into(), path });
+        if is_rate {
             self.read(Reading::RateOfEach { name: name.into() });
         }
-        self.push(format!("{path}{}", &line[line.find(name).unwrap_or(0) + name.len()..]));
-        self.read(Reading::Name { name: name.into(), path });
-        Ok(())
     }
 
     fn is_rate_of_each(&self, path: &str) -> bool {
@@ -128,10 +144,10 @@ impl Expansion {
         is_shared && path.starts_with("clients") && path.ends_with(".rate")
     }
 
-    /// Adds the overrides for a common setting. Returns false if the line has none.
-    fn add_word(&mut self, line: &str) -> Result<bool, ScenarioError> {
+    /// Adds the overrides for the common setting `word`, which the line's name stands for. Returns false if there are none.
+    fn add_word(&mut self, word: &str, line: &str) -> Result<bool, ScenarioError> {
         let name = name_of(line);
-        let Some((scope, word)) = Word::of(name).filter(|_| !line.contains("+=")) else { return Ok(false) };
+        let Some((scope, word)) = Word::of(word).filter(|_| !line.contains("+=")) else { return Ok(false) };
         let Ok(value) = self.document.value_of(line) else { return Ok(false) };
         let found = common::changes(self.document.root(), scope, word, &value);
         let Some(changes) = found.map_err(|wrong| self.document.report(wrong))? else { return Ok(false) };
@@ -183,7 +199,9 @@ impl Expansion {
         let full = format!("faults[{last}].{field}={value}");
         if PARTS.iter().all(|(own, _)| *own != part) {
             let names = PARTS.map(|(own, _)| own);
-            return self.add_path(&full).map_err(|_| self.unknown_part(line, part, &names));
+            if PlannedFault::SHAPE.member(part.split('.').next().unwrap_or(part)).is_none() {
+                return Err(self.unknown_part(line, part, &names));
+            }
         }
         self.read(Reading::Name { name: name.into(), path: name_of(&full).into() });
         Ok(self.push(full))

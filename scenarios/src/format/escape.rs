@@ -99,6 +99,21 @@ pub fn file_argument(name: &str) -> String {
     if name.starts_with('-') && name != STDIN { quoted(&format!("./{name}")) } else { quoted(name) }
 }
 
+/// Writes overrides as the options of a command, each after a space.
+#[must_use]
+pub fn as_options(overrides: &[String]) -> String {
+    fn fault(line: &str) -> Option<&str> {
+        line.strip_prefix("faults+=").filter(|fault| fault.starts_with(char::is_lowercase))
+    }
+    // `--fault` applies after every `--set`, so it can stand only for the last overrides of the faults.
+    let last_set = overrides.iter().rposition(|line| line.starts_with("faults") && fault(line).is_none());
+    let option = |(index, line): (usize, &String)| match fault(line).filter(|_| Some(index) > last_set) {
+        Some(fault) => format!(" --fault {}", quoted(fault)),
+        None => format!(" --set {}", quoted(line)),
+    };
+    overrides.iter().enumerate().map(option).collect()
+}
+
 /// Extracts the message from a panic payload.
 #[must_use]
 pub fn panic_message(panic: &(dyn Any + Send)) -> String {

@@ -4,7 +4,7 @@
 //! Unrecognized text becomes part of the description.
 
 use crate::format::build_id::program;
-use crate::format::escape::{file_argument, quoted};
+use crate::format::escape::{as_options, file_argument, quoted};
 use crate::format::library;
 
 /// A scenario file's header comment, split into sections. Missing sections are empty.
@@ -130,8 +130,7 @@ impl Suggestion {
         let seed = seed.map_or_else(String::new, |seed| format!(" --seed {seed}"));
         match &self.action {
             Action::Set(overrides) => {
-                let sets: String = overrides.iter().map(|set| format!(" --set {}", quoted(set))).collect();
-                Some(format!("{} {verb} {}{seed}{sets}", program(), file_argument(name)))
+                Some(format!("{} {verb} {}{seed}{}", program(), file_argument(name), as_options(overrides)))
             }
             Action::Other(other) => Some(format!("{} {} {other}", program(), library::verb(other))),
             Action::Command(words) => {

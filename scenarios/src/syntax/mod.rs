@@ -39,6 +39,7 @@ pub(crate) use outline::Item;
 pub use path::{Step, keyed, path_steps};
 pub(crate) use path::{path_text, steps_of};
 pub(crate) use print::brief;
+pub use spellings::spelling_of;
 pub use tree::{Kind, Name, Node, Source, SourceSpan};
 pub(crate) use variants::variants;
 
@@ -234,7 +235,10 @@ impl Document {
             let shape_at = |path: &mut [_]| aliases::standardize_segments(path, Some(&self.root), self.shape);
             let mut path = problem.segments();
             let shape = shape_at(&mut path);
-            let problem = problem.with_missing_unit(self.root.at(&Vec::from_iter(path.iter().map(|own| own.step.clone()))), shape);
+            let problem = problem.with_missing_unit(
+                self.root.at(&Vec::from_iter(path.iter().map(|own| own.step.clone()))),
+                shape,
+            );
             path.pop();
             self.report(problem.with_unit(shape_at(&mut path)).with_standard_names(shape))
         })

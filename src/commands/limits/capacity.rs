@@ -9,6 +9,7 @@ use scenarios::campaigns::log::Log;
 use studies::capacity::wording::amount;
 use studies::capacity::{Control, DayCapacity, Study};
 use studies::document::to_json;
+use studies::options::metric_names::Completion;
 
 use super::capacity_text::{report, text};
 use crate::cli::arguments::ScenarioArgs;
@@ -41,13 +42,19 @@ pub struct CapacityArgs {
     pub json: bool,
 }
 
-pub(in crate::commands) fn study(args: &CapacityArgs) -> Result<Study, CliError> {
-    Ok(Study::new(args.options.request(args.scenario.scenario.clone(), args.scenario.overrides.set.clone()))?)
+pub(in crate::commands) fn study(
+    args: &CapacityArgs,
+    on_completion: &dyn Fn(Completion<'_>),
+) -> Result<Study, CliError> {
+    Ok(Study::new(
+        args.options.request(args.scenario.scenario.clone(), args.scenario.overrides.set.clone()),
+        on_completion,
+    )?)
 }
 
 /// Runs `squall capacity`. Exits with 1 if no load meets the objective without a failure, or that capacity is unknown.
 pub fn capacity(args: &CapacityArgs) -> Result<ExitCode, CliError> {
-    let study = study(args)?;
+    let study = study(args, &crate::cli::notes::completion)?;
     let folder = folder::open(args.out.as_deref(), Contents::Study("capacity.json"))?;
     let log = folder.as_ref().map(|folder| Log::open(folder, LOG)).transpose()?;
     log.iter().zip(&folder).for_each(|(log, folder)| campaign::announce_stored(log, folder, &|_| true));

@@ -13,7 +13,7 @@ use scenarios::campaigns::{Candidate, RunKey};
 use scenarios::catalog::main_metrics::MainMetrics;
 use scenarios::explore::Exploration;
 use scenarios::format::build_id::program;
-use scenarios::format::escape::{file_argument, quoted};
+use scenarios::format::escape::{as_options, file_argument};
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::RunOptions;
 use studies::compare::all_days::review::Review;
@@ -48,7 +48,7 @@ pub fn write_exploration(loaded: &ValidScenario, found: &Exploration, dir: &Path
             });
         }
     }
-    let sets: String = loaded.overrides.iter().map(|set| format!(" --set {}", quoted(set))).collect();
+    let sets = as_options(&loaded.overrides);
     let bounds = found.runs.first().zip(found.runs.last());
     let seeds = bounds.map_or_else(String::new, |(first, last)| format!("{}..{}", first.seed, last.seed + 1));
     let main = MainMetrics::of(loaded);

@@ -226,7 +226,7 @@ impl Model for Raft {
 
 impl Raft {
     fn capabilities(&self) -> Capabilities<'_> {
-        Capabilities { faults: Some(self), ..Capabilities::default() }
+        Capabilities { faults: Some(self), has_no_own_work: true, ..Capabilities::default() }
     }
 
     fn probes(&self) -> Probes<'_, RaftNode> {

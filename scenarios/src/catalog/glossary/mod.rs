@@ -25,6 +25,18 @@ pub struct Term {
     pub name: String,
     /// Other names and forms of the term.
     pub aliases: Vec<String>,
+    /// The metric that the term and its aliases stand for, in the words of `--metric`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub metric: Option<String>,
+    /// The common setting that they stand for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub setting: Option<String>,
+    /// The verb of a fault that they stand for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub fault: Option<String>,
+    /// The model that they stand for, in place of a scenario.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub model: Option<String>,
     /// One to three plain sentences.
     pub definition: String,
     /// Title of the glossary's section that has the term.
@@ -45,12 +57,20 @@ struct Section {
 }
 
 /// A term as `terms.ron` writes it.
-#[derive(Deserialize)]
+#[derive(Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Line {
     name: String,
     #[serde(default)]
     aliases: Vec<String>,
+    #[serde(default)]
+    metric: Option<String>,
+    #[serde(default)]
+    setting: Option<String>,
+    #[serde(default)]
+    fault: Option<String>,
+    #[serde(default)]
+    model: Option<String>,
     definition: String,
     #[serde(default)]
     scenario: Option<String>,
@@ -60,9 +80,8 @@ static TERMS: LazyLock<Vec<Term>> = LazyLock::new(|| {
     let mut sections: Vec<Section> = ron::from_str(include_str!("terms.ron")).expect("terms.ron is valid");
     let own = GLOSSARY.iter().map(|(name, about)| Line {
         name: (*name).to_string(),
-        aliases: Vec::new(),
         definition: format!("{about}."),
-        scenario: None,
+        ..Line::default()
     });
     let (topic, page) = ("Squall's own words".into(), "simulation.md".into());
     sections.push(Section { topic, page, terms: own.collect() });
@@ -91,6 +110,14 @@ impl fmt::Display for Term {
         if !self.aliases.is_empty() {
             write!(f, "\n  also: {}", self.aliases.join(", "))?;
         }
+        for (kind, word) in [
+            ("metric", &self.metric),
+            ("setting", &self.setting),
+            ("fault", &self.fault),
+            ("model", &self.model),
+        ] {
+            word.iter().try_for_each(|word| write!(f, "\n  {kind}: {word}"))?;
+        }
         let kind = if self.has_lesson() { "lesson" } else { "topic" };
         write!(f, "\n  {kind}: {} (book/src/{})", self.topic, self.page)?;
         match &self.scenario {
@@ -103,15 +130,21 @@ impl fmt::Display for Term {
 impl Section {
     fn into_terms(self) -> impl Iterator<Item = Term> {
         let Section { topic, page, terms } = self;
-        terms.into_iter().map(move |Line { name, aliases, definition, scenario }| Term {
-            name,
-            aliases,
-            // The file breaks long definitions into lines.
-            definition: definition.split_whitespace().collect::<Vec<_>>().join(" "),
-            topic: topic.clone(),
-            page: page.clone(),
-            scenario,
-        })
+        terms.into_iter().map(
+            move |Line { name, aliases, metric, setting, fault, model, definition, scenario }| Term {
+                name,
+                aliases,
+                metric,
+                setting,
+                fault,
+                model,
+                // The file breaks long definitions into lines.
+                definition: definition.split_whitespace().collect::<Vec<_>>().join(" "),
+                topic: topic.clone(),
+                page: page.clone(),
+                scenario,
+            },
+        )
     }
 }
 

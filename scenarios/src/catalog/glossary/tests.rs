@@ -77,3 +77,25 @@ fn a_misspelt_term_gets_a_suggestion() {
     assert!(explain("split brian").is_err_and(|near| near.contains(&"split brain".to_string())));
     assert!(explain("PACLEC").is_err_and(|near| near.contains(&"PACELC".to_string())));
 }
+
+#[test]
+fn the_synonyms_of_metrics_are_those_of_the_terms() {
+    let synonyms =
+        |term: &'static Term| term.names().filter_map(|name| Some((name, term.metric.as_deref()?)));
+    assert_eq!(Vec::from_iter(Term::all().iter().flat_map(synonyms)), crate::metrics::SYNONYMS);
+}
+
+#[test]
+fn each_term_points_to_a_word_that_exists() {
+    use crate::format::short_forms::{VERBS, Word};
+    use crate::synonyms::{FAULTS, MODELS, SETTINGS};
+    for term in Term::all() {
+        assert!(term.setting.iter().all(|word| Word::of(word).is_some()), "{}", term.name);
+        assert!(term.fault.iter().all(|word| VERBS.iter().any(|verb| verb.name == word)), "{}", term.name);
+        assert!(term.model.iter().all(|word| library::healthy(word).is_some()), "{}", term.name);
+        for (word, table) in [(&term.setting, &SETTINGS), (&term.fault, &FAULTS), (&term.model, &MODELS)] {
+            let is_found = |name: &str| word.is_none() || table.meaning_of(name) == word.as_deref();
+            assert!(term.names().all(is_found), "{}: a word must be in the line of the names", term.name);
+        }
+    }
+}

@@ -5,7 +5,7 @@ use sim_core::clients::workload::OperationKind;
 
 use super::client_groups::{RENAMED, SHARED, timeout_for};
 use super::entry_points::{calls_mut, name_of};
-use super::fault_lines;
+use super::{bounds, fault_lines};
 use crate::format::schema::Scenario;
 use crate::format::schema::load::has_entry_points;
 use crate::format::validated::with_model_size;
@@ -27,7 +27,7 @@ pub(crate) fn contracted(scenario: &Scenario, text: &str) -> Option<String> {
     has_load.then(|| written(&mut with_load)).flatten().or_else(|| written(&mut root))
 }
 
-/// Writes the faults as lines, and random durations in words.
+/// Writes the faults as lines, the checks as bounds, and random durations in words.
 pub(super) fn shorten_values(scenario: &Scenario, root: &mut Node) {
     fn shorten_durations(node: &mut Node) {
         let is_duration = matches!(node.name(), Some("Uniform" | "Exponential" | "Fixed"));
@@ -37,6 +37,13 @@ pub(super) fn shorten_values(scenario: &Scenario, root: &mut Node) {
         }
     }
     fault_lines::contract(scenario, root);
+    for list in ["checks", "demonstrates"] {
+        for check in root.field_mut(list).into_iter().flat_map(children_mut) {
+            if let Some(line) = read_node(check).and_then(|check| bounds::line(&check)) {
+                check.kind = Kind::Text(line);
+            }
+        }
+    }
     shorten_durations(root);
 }
 

@@ -6,6 +6,7 @@
 //!
 //! [`Scenario`]: crate::format::schema::Scenario
 
+pub(crate) mod bounds;
 mod client_groups;
 pub(crate) mod common;
 mod contract;
@@ -27,7 +28,7 @@ pub use common::Word;
 pub(crate) use contract::contracted;
 pub(crate) use edges::apply;
 pub(crate) use fault_lines::Part;
-pub use fault_lines::{FaultLines, VERBS};
+pub use fault_lines::{FaultLines, VERBS, Verb};
 pub(crate) use listing::{ShortField, fields};
 pub use reading::Reading;
 #[cfg(not(target_arch = "wasm32"))]
@@ -74,7 +75,8 @@ pub(crate) fn expand(document: &mut Document, overrides: &[String]) -> Result<()
     if of("faults").next().is_none_or(|line| path_of(line) != "faults") {
         fault_lines::expand(document)?;
     }
-    of("faults").try_for_each(|line| fault_lines::apply(document, line))
+    of("faults").try_for_each(|line| fault_lines::apply(document, line))?;
+    bounds::expand(document)
 }
 
 /// Sets the file's common settings, and adds the values that a text implies, so that overrides can address them.

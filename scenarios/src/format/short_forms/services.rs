@@ -17,7 +17,9 @@ pub(super) const OF_CALLS: [Word; 2] = [Word::Retries, Word::Timeout];
 
 /// Replaces the short forms in a model's tree, but for the words of a whole service or the users.
 pub(super) fn expand(document: &mut Document) -> Result<(), ParseError> {
-    let Some(mut model) = document.root().field("model").filter(|model| is_short(model)).cloned() else { return Ok(()) };
+    let Some(mut model) = document.root().field("model").filter(|model| is_short(model)).cloned() else {
+        return Ok(());
+    };
     let name = model.name().unwrap_or_default().to_string();
     let path = ["model", &name, "users", "calls"];
     let Some(calls) = path.into_iter().try_fold(FILE_SHAPE, |shape, name| Some(shape.member(name)?.shape))
@@ -57,7 +59,10 @@ pub(super) fn take_words(root: &mut Node) -> Vec<(Name, Node)> {
             words.extend(node.take(word.name()).map(|value| (name(&value), value)));
         }
     };
-    let Some(model) = root.field_mut("model").filter(|model| model.name().is_some_and(has_entry_points)) else { return Vec::new() };
+    let Some(model) = root.field_mut("model").filter(|model| model.name().is_some_and(has_entry_points))
+    else {
+        return Vec::new();
+    };
     model.field_mut("users").into_iter().for_each(|users| take("users", users));
     if let Some(Node { kind: Kind::Map(services), .. }) = model.field_mut("services") {
         services.iter_mut().for_each(|(key, service)| take(key.as_text().unwrap_or_default(), service));

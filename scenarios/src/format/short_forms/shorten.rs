@@ -29,7 +29,8 @@ pub(crate) fn shortened(mut root: Node) -> Node {
         document.expand("faults", presets::lines).ok()?.read::<Scenario>().ok()
     };
     let Some(scenario) = read(&root) else { return root };
-    let steps: [&dyn Fn(&mut Node); 4] = [&|root| shorten_values(&scenario, root), &shorten_services, &shorten_users, &lift];
+    let steps: [&dyn Fn(&mut Node); 4] =
+        [&|root| shorten_values(&scenario, root), &shorten_services, &shorten_users, &lift];
     for step in steps {
         let mut shorter = root.clone();
         step(&mut shorter);
@@ -67,8 +68,10 @@ fn shorten_users(root: &mut Node) {
         call.take("to");
         (on_one_line(&call), call)
     };
-    let calls: BTreeMap<String, Node> = users.field("calls").map_or(&[][..], Node::items).iter().map(without_callee).collect();
-    let mut words = calls.into_values().map(|mut call| take_all(&mut call, |field| Word::of(field).is_some()));
+    let calls: BTreeMap<String, Node> =
+        users.field("calls").map_or(&[][..], Node::items).iter().map(without_callee).collect();
+    let mut words =
+        calls.into_values().map(|mut call| take_all(&mut call, |field| Word::of(field).is_some()));
     if let (Some(Some(words)), None) = (words.next(), words.next()) {
         users.take("calls");
         words.into_iter().for_each(|(name, value)| users.set(&name.text, value));

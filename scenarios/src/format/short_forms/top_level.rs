@@ -69,7 +69,15 @@ pub(super) fn lift(document: &mut Document) -> Result<(), ParseError> {
     let mut keys = take_fields(document.root_mut(), |name, _| FILE_SHAPE.member(name).is_none());
     // A topology replaces the default link, and a key such as `web.retries` needs its service.
     keys.sort_by_key(|(name, _)| (name.text.contains('.'), name.text != "topology"));
-    for (name, value) in keys {
+    for (mut name, value) in keys {
+        if home_of(&model, &name.text).is_none()
+            && let Some(word) = Word::for_synonym(&name.text)
+        {
+            name.text = word;
+        }
+        if document.root().field(&name.text).is_some() {
+            return Err(ParseError::new(format!("`{}` is given twice; keep one", name.text)).at(name.span));
+        }
         let locate = |wrong: ParseError| wrong.within(&name.text);
         let (path, shape) = place_of(document.root(), &model, &name.text);
         let value = document.shaped(value, shape).map_err(locate)?;
@@ -154,7 +162,8 @@ impl Settings {
     pub(super) fn take(root: &mut Node) -> Result<Settings, ParseError> {
         let model = model_name(root);
         let is_word = |name: &str, value: &Node| {
-            matches!(Word::of(name), Some(("", _))) && (FILE_SHAPE.member(name).is_none() || value.scalar().is_some())
+            matches!(Word::of(name), Some(("", _)))
+                && (FILE_SHAPE.member(name).is_none() || value.scalar().is_some())
         };
         let mut words = take_fields(root, is_word);
         words.extend(services::take_words(root));

@@ -3,8 +3,6 @@
 mod calls;
 mod dependents;
 mod senders;
-#[cfg(test)]
-mod tests;
 
 use models::interface::CommonSetting;
 use sim_core::types::describe::Shape;
@@ -69,6 +67,12 @@ impl Word {
         let (scope, last) = name.rsplit_once('.').unwrap_or(("", name));
         let (word, ..) = Word::ALL.iter().find(|(_, own, _)| own.eq_ignore_ascii_case(last))?;
         Some((scope, *word))
+    }
+
+    /// Replaces the glossary's other name for a word, as in `web.max_retries`.
+    pub(crate) fn for_synonym(name: &str) -> Option<String> {
+        let start = name.rfind('.').map_or(0, |dot| dot + 1);
+        Some(format!("{}{}", &name[..start], crate::synonyms::SETTINGS.meaning_of(&name[start..])?))
     }
 
     #[must_use]
@@ -150,7 +154,7 @@ fn field_path(model: &Entry, field: &str) -> String {
 }
 
 /// Returns the model's own field for `nodes`, if it declares one.
-fn nodes_field(model: &Entry) -> Option<&'static str> {
+pub(super) fn nodes_field(model: &Entry) -> Option<&'static str> {
     model
         .common_settings
         .iter()

@@ -4,6 +4,8 @@ use sim_core::faults::target::Names;
 use sim_core::{ProcessorConfig, RoleClass, SimDuration};
 
 use crate::format::schema::Scenario;
+use crate::format::schema::registry::{self, Entry};
+use crate::format::short_forms::common::nodes_field;
 use crate::format::world_config::PEERS_MAX;
 use crate::syntax::{Kind, Node, read_node};
 
@@ -12,6 +14,8 @@ pub(super) struct Cast {
     pub(super) names: Names,
     /// Each word for a role, with the role's class.
     pub(super) roles: Vec<(&'static str, RoleClass)>,
+    /// The word for the nodes of the first group, such as `brokers`.
+    pub(super) main_nodes: Option<&'static str>,
     /// Whether `roles` has all that the nodes can take.
     pub(super) knows_roles: bool,
     /// Whether users have named the groups, so that a name means all of a group's nodes.
@@ -52,12 +56,18 @@ impl Cast {
         Cast {
             names: if is_complete { names() } else { Names::default() },
             roles: words.into_iter().map(|(word, role)| (word, terminology.class_of(role))).collect(),
+            main_nodes: registry::models().find(scenario.model.name()).and_then(main_nodes),
             knows_roles: vocabulary.is_some() || capabilities.roles.is_some(),
             has_parts: capabilities.parts.is_some() || capabilities.external.is_some(),
             has_several_leaders: capabilities.has_several_leaders,
-            works_for_free: capabilities.has_no_own_work && scenario.cluster.processor == ProcessorConfig::default(),
+            works_for_free: capabilities.has_no_own_work
+                && scenario.cluster.processor == ProcessorConfig::default(),
             start: third.max(scenario.model.faults_from().map(|(_, from)| from).unwrap_or_default()),
             is_complete,
         }
     }
+}
+
+fn main_nodes(model: &Entry) -> Option<&'static str> {
+    nodes_field(model).or(model.node_count.map(|count| count.name))
 }

@@ -2,7 +2,7 @@
 
 mod cast;
 mod read;
-#[cfg(test)]
+#[cfg(all(test, feature = "consensus", feature = "messaging", feature = "services"))]
 mod tests;
 mod verbs;
 mod whom;
@@ -15,7 +15,7 @@ use crate::format::presets;
 use crate::syntax::write::{on_one_line, tree};
 use crate::syntax::{Diagnostic, Document, Kind, Node, ParseError};
 use cast::Cast;
-pub use verbs::VERBS;
+pub use verbs::{VERBS, Verb};
 pub use write::FaultLines;
 pub(crate) use write::Part;
 pub(super) use write::contract;

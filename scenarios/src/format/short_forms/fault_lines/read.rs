@@ -43,7 +43,9 @@ pub(super) fn line(text: &str, cast: &Cast) -> Result<PlannedFault, ParseError> 
         if let Fault::Slow { factor, extra: SimDuration::ZERO } = fault
             && cast.works_for_free
         {
-            let problem = ParseError::new("work takes no time in this scenario, so a factor changes nothing; add a time to each step");
+            let problem = ParseError::new(
+                "work takes no time in this scenario, so a factor changes nothing; add a time to each step",
+            );
             return Err(problem.correcting(&format!("{factor}x"), "1ms"));
         }
         (whom::read(&rest.0, cast)?.unwrap_or_else(|| default_target(&fault)), fault)

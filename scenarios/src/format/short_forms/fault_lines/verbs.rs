@@ -6,6 +6,7 @@ use sim_core::env::disk::Crash;
 use sim_core::faults::{ByzantineMode, Fault, PartitionShape, StallScope};
 use sim_core::{Distribution, Ratio, SimDuration};
 
+use crate::synonyms;
 use crate::syntax::{ParseError, distributions, letters};
 
 /// The first word of a fault's line.
@@ -128,7 +129,10 @@ impl Words<'_> {
 pub(super) fn find(words: &[&str]) -> Option<(&'static str, &'static str, usize)> {
     [2, 1].into_iter().find_map(|length| {
         let typed = letters(&words.get(..length)?.concat());
-        VERBS.iter().find(|verb| letters(verb.name) == typed).map(|verb| (verb.name, verb.sample, length))
+        let named = |name: &str| VERBS.iter().find(|verb| letters(verb.name) == letters(name));
+        named(&typed)
+            .or_else(|| named(synonyms::FAULTS.meaning_of(&typed)?))
+            .map(|verb| (verb.name, verb.sample, length))
     })
 }
 

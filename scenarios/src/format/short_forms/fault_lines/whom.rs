@@ -18,6 +18,9 @@ pub(super) const PLAIN: [(&str, Target); 6] = [
 
 const COUNTS: [&str; 5] = ["one", "two", "three", "four", "five"];
 
+/// The group of a model's own servers.
+pub(super) const PLAIN_GROUP: &str = "n";
+
 /// Most names that an error lists.
 const LISTED_MAX: usize = 16;
 
@@ -153,7 +156,22 @@ fn readings(name: &str, cast: &Cast) -> Vec<Reading> {
     // Another word for a role of the same class yields to any name.
     let found: Vec<Reading> = [group, node, zone, role].into_iter().flatten().collect();
     let (group, name) = scoped().map_or((None, name), |(group, name)| (Some(group), name));
-    if found.is_empty() { Vec::from_iter(role_of_class(name, group, cast)) } else { found }
+    if found.is_empty() {
+        Vec::from_iter(role_of_class(name, group, cast).or_else(|| main_group(name, cast)))
+    } else {
+        found
+    }
+}
+
+/// Reads the model's word for the nodes that have the plain names n0, n1 and so on: `broker`, or `servers`.
+fn main_group(name: &str, cast: &Cast) -> Option<Reading> {
+    let plural = cast.main_nodes.filter(|_| cast.names.groups.iter().any(|group| group == PLAIN_GROUP))?;
+    let is_one = plural.strip_suffix('s') == Some(name);
+    (is_one || plural == name).then(|| Reading {
+        kind: "group",
+        pool: Target::Group(PLAIN_GROUP.into()),
+        is_one,
+    })
 }
 
 fn role(name: &str, group: Option<&str>, cast: &Cast) -> Option<Reading> {
@@ -185,9 +203,16 @@ fn role_of_class(name: &str, group: Option<&str>, cast: &Cast) -> Option<Reading
 fn unknown(name: &str, cast: &Cast) -> ParseError {
     let names = &cast.names;
     let roles = cast.roles.iter().map(|(word, _)| *word);
-    let groups = names.groups.iter().map(String::as_str).filter(|group| *group != "n");
+    let groups = names.groups.iter().map(String::as_str).filter(|group| *group != PLAIN_GROUP);
     let others = names.places.iter().chain(&names.nodes).map(String::as_str);
-    let known: IndexSet<&str> = groups.chain(roles).chain(others).filter(|name| !name.is_empty()).collect();
+    let known: IndexSet<&str> = cast
+        .main_nodes
+        .into_iter()
+        .chain(groups)
+        .chain(roles)
+        .chain(others)
+        .filter(|name| !name.is_empty())
+        .collect();
     let mut listed: Vec<&str> = known.iter().copied().take(LISTED_MAX).collect();
     listed.extend((known.len() > LISTED_MAX).then_some("…"));
     let problem = ParseError::new(format!("no node, role, service or zone is called `{name}`"))

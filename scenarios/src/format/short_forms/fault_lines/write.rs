@@ -127,7 +127,11 @@ impl<'a> FaultLines<'a> {
 
     /// Returns the shortest words that mean the target.
     fn whom(&self, target: &Target) -> Option<String> {
+        let is_main = |group: &String| group == whom::PLAIN_GROUP && self.cast.main_nodes.is_some();
+        let main = self.cast.main_nodes.unwrap_or_default().trim_end_matches('s');
         let name = match target.pool() {
+            Target::Group(group) if is_main(group) => main.into(),
+            Target::OneOf(groups) if matches!(&groups[..], [group] if is_main(group)) => main.into(),
             Target::One => "1 node".into(),
             Target::Some(count) => format!("{count} nodes"),
             Target::Nodes(names) | Target::OneOf(names) => names.join(" "),

@@ -3,13 +3,15 @@
 //! `defaultSnippets`, `doNotSuggest`, `enumDescriptions`, `errorMessage` and `patternErrorMessage` are extensions of VS Code
 //! and yaml-language-server. Validators ignore them.
 
-use scenarios::format::presets::PRESETS;
 use scenarios::syntax::data::has_fields;
+use scenarios::syntax::lowercase_words;
 use serde_json::{Map, Value, json};
 use sim_core::types::describe::{Description, Member, Shape, Spelling};
-use sim_core::{Describe as _, Load, Rate, SimDuration};
+use sim_core::{Describe as _, SimDuration};
 
 use super::defaults::{self, Step};
+
+mod short_forms;
 
 /// Returns the schema of the files that have the shape `root`. See [`defaults::at`] for `with_defaults`.
 pub(super) fn of(kind: &str, root: Shape, with_defaults: impl Fn(&str) -> Option<String>) -> Value {
@@ -115,7 +117,7 @@ impl Walk<'_> {
         let (mut properties, mut required, mut one_of_names) = (Map::new(), Vec::new(), Vec::new());
         for field in shape.members().iter() {
             let mut schema = self.inside(Step::Field(field.name, shape), field.shape);
-            if let Some(spelling) = field.spelling {
+            if let Some(spelling) = scenarios::syntax::spelling_of(field) {
                 schema = json!({"anyOf": [schema, self.spelled(spelling, field.shape)]});
             }
             // The fields of a struct have their own defaults.
@@ -183,7 +185,9 @@ impl Walk<'_> {
         let bare: Vec<&Member> = variants.iter().filter(may_be_bare).collect();
         forms.extend(names(bare.iter().map(|variant| (variant.name.to_string(), variant.documentation()))));
         let aliases: Vec<&str> = bare.iter().flat_map(|variant| variant.aliases).copied().collect();
-        if !aliases.is_empty() {
+        if !bare.is_empty() {
+            let lower = bare.iter().map(|variant| lowercase_words(variant.name).replace(' ', "[ _-]?"));
+            let aliases = Vec::from_iter(aliases.iter().map(ToString::to_string).chain(lower));
             // In a list, yaml-language-server offers only the last `enum`, even one marked `doNotSuggest`.
             forms.push(json!({"type": "string", "pattern": format!("^({})$", aliases.join("|").replace('.', "[.]"))}));
         }
@@ -202,24 +206,6 @@ impl Walk<'_> {
                 variants.iter().filter(|own| !may_be_bare(own)).map(snippet).collect();
         }
         schema
-    }
-
-    /// Adds what files may abridge, which the types do not describe.
-    fn add_short_forms(&mut self, root: &mut Value) {
-        if let Some(traffic) = root.pointer_mut("/properties/load/additionalProperties") {
-            let one = json!({"anyOf": [self.value(Rate::SHAPE), traffic, self.value(Load::SHAPE)]});
-            *traffic = json!({"anyOf": [one, {"type": "array", "items": one}]});
-        }
-        if let Some(fault) = root.pointer_mut("/properties/faults/items") {
-            *fault = json!({"anyOf": [fault, names(PRESETS.iter().map(|preset| (preset.word(), preset.about.into())))]});
-        }
-        if let Some(zones) = root.pointer_mut("/properties/zones/type") {
-            *zones = json!(["array", "integer"]);
-        }
-        // Without `cluster.nodes`, the model has to say how many nodes it needs.
-        let nodes =
-            self.definitions.get_mut("ClusterSpec").and_then(|own| own.pointer_mut("/properties/nodes"));
-        nodes.and_then(Value::as_object_mut).map(|nodes| nodes.remove("default"));
     }
 }
 
@@ -272,11 +258,11 @@ fn plain(name: &str, words: &str) -> Value {
         "u64" | "usize" => json!({"type": "integer", "minimum": 0}),
         "i8" | "i16" | "i32" | "i64" => json!({"type": "integer"}),
         "SimDuration" | "Time" => quantity(
-            "ns|us|µs|μs|ms|s|min|h|d|((us|ms|s|m|min|h|d) *[0-9.][0-9_.]* *)+(ns|us|µs|μs|ms|s|m|min|h)",
+            "ns|us|µs|μs|ms|s|m|min|h|d|((us|ms|s|m|min|h|d) *[0-9.][0-9_.]* *)+(ns|us|µs|μs|ms|s|m|min|h)",
             Some(json!({"enum": [0], "errorMessage": message, "doNotSuggest": true})),
         ),
         "Ratio" => quantity("%?", Some(json!({"minimum": 0, "maximum": 1}))),
-        "Rate" => quantity("/ *(s|min|h)", None),
+        "Rate" => quantity("/ *(s|min|h)|", Some(json!({"exclusiveMinimum": 0}))),
         "Bytes" => quantity("([kKMGT]i?)?B|[KMGTPE]i|[kMGTPE]|[0-9]{9}m|", Some(json!({"minimum": 0}))),
         "Bandwidth" => quantity("(([kKMGT]i?)?(B|bit))?/s", None),
         _ => json!({"type": ["string", "number"]}),
