@@ -8,7 +8,7 @@ use sim_core::observers::trace::TraceLine;
 use sim_core::records::Record;
 
 use crate::format::build_id::program;
-use crate::format::escape::{escaped_json, file_argument, panic_message, quoted, visible};
+use crate::format::escape::{as_options, escaped_json, file_argument, panic_message, visible};
 use crate::format::validated::ValidScenario;
 use crate::runner::driver::named_trace;
 use crate::runner::{Outcome, Panics, RunOptions, RunRequest};
