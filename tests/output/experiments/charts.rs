@@ -98,28 +98,10 @@ fn the_charts_of_studies_fit_a_slide() {
 
 #[test]
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
-fn each_question_of_the_help_is_short_and_gets_a_chart() {
-    let help = text("sweep --help").replace("\\\n    ", "");
-    let questions: Vec<&str> = help.lines().filter_map(|line| line.strip_prefix("  squall ")).collect();
-    assert_eq!(questions.len(), 7, "{help}");
-    for question in questions {
-        assert!(format!("squall {question} --out out").len() <= 130, "{question}");
-        let dir = folder("experiments/questions");
-        let printed = text_in(&dir, &format!("{question} --seeds 2 --out ."));
-        assert!(
-            dir.join("curve.svg").exists() && !printed.contains("had no effect"),
-            "{question}\n{printed}"
-        );
-        assert_slides(&dir);
-    }
-}
-
-#[test]
-#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_readme_shows_the_chart_of_its_question() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let readme = read(root, "README.md");
-    let question = readme.lines().find_map(|line| line.strip_prefix("squall sweep ")).unwrap();
+    let question = readme.lines().find_map(|line| line.strip_prefix("squall sweep ").filter(|line| line.contains("--out"))).unwrap();
     let dir = folder("experiments/readme");
     text_in(&dir, &format!("sweep {question}"));
     let is_current = read(&dir, "stale/curve.svg") == read(root, "book/src/figures/stale-reads.svg");

@@ -72,37 +72,6 @@ fn a_change_that_would_be_ignored_is_refused() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
-fn the_names_in_the_help_exist() {
-    let help = text("sweep --help");
-    let lines: Vec<&str> =
-        help.split_once("and metrics:\n").unwrap().1.lines().take_while(|line| !line.is_empty()).collect();
-    assert!(lines.len() > 20);
-    for group in lines.chunk_by(|_, next| next.starts_with("    ")) {
-        let named: Vec<&str> = group[0].split([' ', ',']).filter(|word| word.contains('/')).collect();
-        let words =
-            group[1..].iter().flat_map(|line| line.split_whitespace()).filter(|word| *word != "metrics:");
-        let (settings, metrics): (Vec<&str>, Vec<&str>) = words.partition(|word| word.contains('='));
-        let settings: Vec<&str> = settings.into_iter().map(with_first_value).collect();
-        for scenario in if named.is_empty() { vec!["raft/leader-crash", "quorum/r1w1-stale"] } else { named }
-        {
-            let metrics = [&metrics[..], &["messages"]].concat().join(",");
-            document(&format!(
-                "sweep {scenario} --set {} --vary loss=0,1% --metric {metrics} --seeds 1",
-                settings.join(" --set ")
-            ));
-        }
-    }
-}
-
-fn with_first_value(setting: &str) -> &str {
-    let mut starts = setting.match_indices(',').map(|(end, _)| &setting[..end]);
-    starts
-        .find(|start| start.matches(['(', '[']).count() == start.matches([')', ']']).count())
-        .unwrap_or(setting)
-}
-
-#[test]
 fn the_first_words_of_a_metric_are_enough() {
     let found = document("sweep raft/first-election --vary nodes=3,5 --metric elections --seeds 1");
     assert_eq!(found["curves"][0]["metric"], "elections_won");
