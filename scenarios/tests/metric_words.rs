@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use models::interface::CommonQuantity;
-use scenarios::catalog::models;
+use scenarios::catalog::{Kind, list};
 use scenarios::format::validated::ValidScenario;
 use scenarios::resolve::load;
 use scenarios::runner::{Outcome, RunOptions, run};
@@ -41,8 +41,11 @@ fn assert_close(words: &[&str], found: &[Option<f64>], expected: &[f64]) {
 
 #[test]
 fn a_selection_has_the_value_that_the_history_gives() {
-    let fault = r#"faults=[(when: At("1s"), target: Role("leader"), fault: Isolate, duration: Fixed("1s"))]"#;
-    let scenario = loaded("raft/healthy", &[fault, "run.duration=3s", "clients[0].retry.attempts=2"]);
+    let fault = r#"faults=[(when: At("2s"), target: Role("leader"), fault: Pause, duration: Fixed("1s"))]"#;
+    let scenario = loaded(
+        "raft/healthy",
+        &[fault, "run.duration=4s", "clients[0].retry.attempts=2", "clients[0].retry.timeout=100ms"],
+    );
     let words = [
         "read_p95_during",
         "write_mean_before",
@@ -53,7 +56,7 @@ fn a_selection_has_the_value_that_the_history_gives() {
         "retries",
     ];
     let (outcome, found) = ask(&scenario, &words);
-    let (from, until) = (Time(1_000_000_000), Time(2_000_000_000));
+    let (from, until) = (Time(2_000_000_000), Time(3_000_000_000));
     let all = || outcome.record.history.entries.iter();
     let during = || all().filter(|entry| (from..until).contains(&entry.invoked));
     let is_write = |entry: &&Entry| matches!(entry.operation.call, Call::Write(_));
@@ -81,8 +84,8 @@ fn a_selection_has_the_value_that_the_history_gives() {
 fn a_graph_counts_errors_and_retries_without_a_window() {
     let text = r#"(
         model: Service(services: {
-            "web": (steps: [Call(to: "cart", policies: [Retry(attempts: 3)])]),
-            "cart": (steps: [Work("1ms"), Fail("100%")]),
+            "web": (workers: 9, steps: [Call(to: "cart", policies: [Retry(attempts: 3)])]),
+            "cart": (workers: 9, steps: [Work("1ms"), Fail("100%")]),
         }),
         load: {"web": "20/s"},
         run: (duration: "1s", drain: "5s"),
@@ -113,28 +116,31 @@ fn a_log_counts_its_lost_records_and_times_its_appends_as_writes() {
     assert_close(&words, &found, &[lost, slowest]);
 }
 
+/// The only model without a scenario in the library.
+const MEMBERLIST: &str = "memberlist";
+
 /// A scenario of each model, and the common quantities that it has besides `messages`. `clients` stands for the first six.
 const MEASURED: &[(&str, &str)] = &[
-    ("lesson/retry-helps", "clients"),
-    ("lesson/cap-stale-read", "clients stale_reads lost_writes lag convergence_time"),
+    ("lesson/retry-helps", "clients duplicates"),
+    ("lesson/quorum-overlap", "clients stale_reads lost_writes lag convergence_time"),
     ("crdt/registers", "clients stale_reads lost_writes lag convergence_time"),
-    ("lesson/raft-replication", "clients"),
+    ("lesson/raft-commit", "clients lost_writes"),
     ("product/etcd", "clients stale_reads lost_writes lag convergence_time"),
-    ("paxos/ignored-proposals", "clients"),
+    ("paxos/ignored-proposals", "clients stale_reads lag"),
     ("lesson/paxos-decree", ""),
-    ("zab/local-reads", "clients"),
+    ("zab/local-reads", "clients stale_reads lost_writes lag"),
     ("product/zookeeper", "clients lost_writes"),
-    ("lesson/byzantine-phases", "clients"),
-    ("chain/healthy", "clients"),
+    ("lesson/byzantine-phases", "clients lost_writes"),
+    ("chain/healthy", "clients stale_reads lost_writes lag convergence_time"),
     ("solo/restart", "clients stale_reads lag convergence_time"),
-    ("replication/split-brain-without-fencing", "clients lost_writes"),
+    ("replication/split-brain-without-fencing", "clients stale_reads lost_writes lag convergence_time"),
     ("product/patroni", "clients lost_writes"),
     ("product/sentinel", "clients lost_writes"),
     ("lock/lost-lease", "clients"),
     ("contention/backoff-full", ""),
     ("puzzle/commit-dirty-read", "clients"),
     ("log/retries-out-of-order", "clients lost_writes duplicates convergence_time"),
-    ("product/kafka", "clients"),
+    ("product/kafka", "clients convergence_time"),
     ("queue/lost-with-worker", "clients lost_writes duplicates lag"),
     ("product/rabbitmq", "clients lost_writes duplicates lag"),
     ("lesson/gossip-rumor", "convergence_time"),
@@ -143,15 +149,19 @@ const MEASURED: &[(&str, &str)] = &[
     ("gossip/plumtree-repair", "convergence_time detection_time"),
     ("puzzle/gossip-tune", "detection_time"),
     ("lesson/gossip-refute", "convergence_time"),
-    ("product/memberlist", "convergence_time detection_time"),
+    (MEMBERLIST, "convergence_time"),
 ];
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn each_model_measures_a_common_quantity_or_says_that_it_does_not() {
-    let mut untested: BTreeSet<&str> = models().iter().map(|model| model.name).collect();
+    let mut untested: BTreeSet<String> = list(Kind::Models).into_iter().map(|model| model.name).collect();
     let mut wrong = Vec::new();
     for (name, expected) in MEASURED {
-        let scenario = loaded(name, &[]);
+        let scenario = match *name {
+            MEMBERLIST => loaded("lesson/gossip-refute", &["model=Memberlist()"]),
+            _ => loaded(name, &[]),
+        };
         untested.remove(scenario.scenario.model.name());
         let words = scenario.scenario.metric_words();
         let all = || CommonQuantity::ALL.iter().map(|quantity| quantity.name());
@@ -176,6 +186,6 @@ fn each_model_measures_a_common_quantity_or_says_that_it_does_not() {
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
     // These two run a user's programs.
-    untested.retain(|model| !["Program", "Servers"].contains(model));
+    untested.retain(|model| !["Program", "Servers"].contains(&model.as_str()));
     assert!(untested.is_empty(), "{untested:?}");
 }

@@ -6,6 +6,7 @@ use scenarios::runner::{RunOptions, run};
 use super::sample;
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_printed_name_resolves_to_itself() {
     let mut complaints = Vec::new();
     for name in sample::names() {

@@ -31,7 +31,8 @@ fn limit(end: f64) -> String {
 fn within(what: &str, found: f64, (lower, upper): (f64, f64)) -> DetailedVerdict {
     let required = match (lower == -OPEN_END, upper == OPEN_END) {
         (true, false) => format!("up to {}", limit(upper)),
-        (false, true) => format!("{} or more", limit(lower)),
+        (false, true) if limit(lower).starts_with("over") => limit(lower),
+        (false, true) => format!("at least {}", limit(lower)),
         _ => format!("{} to {}", limit(lower), limit(upper)),
     };
     let line = format!("{what}: {} (required: {required})", trimmed(found, 5));

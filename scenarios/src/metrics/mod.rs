@@ -129,7 +129,7 @@ impl MetricWords {
         }
         match placeholder(pattern).map(|(_, placeholder, _)| placeholder) {
             None => CommonQuantity::ALL.iter().all(|quantity| quantity.name() != name),
-            Some("part") => Phase::parse(part).is_some(),
+            Some("part") if pattern.ends_with('>') => Phase::parse(part).is_some(),
             Some("kind" | "client") => is_kind_or_client(part),
             Some("entry point") => is_kind_or_client(part) || self.entry_points.iter().any(|own| own == part),
             Some("edge") => part.contains('→'),
@@ -230,8 +230,8 @@ fn all_declared() -> impl Iterator<Item = &'static MetricDescriptor> {
 fn declared(words: &Words, whom: Option<&Whom>) -> Vec<String> {
     let filled = |metric: &MetricDescriptor| match (placeholder(metric.name), whom) {
         (None, None) => Some((Words::of_name(metric.name)?, metric.name.to_string())),
-        (Some((before, "part", after)), None) => {
-            let name = format!("{before}{}{after}", words.when?.word());
+        (Some((before, "part", "")), None) => {
+            let name = format!("{before}{}", words.when?.word());
             Some((Words::of_name(&name)?, name))
         }
         (Some((before, word, after)), Some(whom)) if whom.fills(word) => {

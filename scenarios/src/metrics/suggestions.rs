@@ -1,6 +1,6 @@
 //! The errors for names that stand for no metric. A suggestion keeps every word of the name, so it keeps the quantity.
 
-use checks::metric::on_request::{self, MARK_PREFIX, Phase, Selection};
+use checks::metric::on_request::{MARK_PREFIX, Phase, Selection};
 use checks::metric::{self, is_per_client};
 use indexmap::IndexSet;
 use models::interface::CommonQuantity;
@@ -26,7 +26,10 @@ impl MetricWords {
             return Unresolved { message, meant: Some(whole.into()) };
         }
         if Selection::parse(name).is_some() || self.quantities.iter().any(|(_, metric)| *metric == name) {
-            let definition = super::definition(name).unwrap_or_default();
+            let definition = match name {
+                "lost_writes" => "that requires clients that write and, for a log, clients that read".into(),
+                _ => super::definition(name).unwrap_or_default(),
+            };
             let message = format!(
                 "{} does not measure that in this scenario: its first runs have no \"{typed}\" ({definition}). They have {}",
                 self.model,
@@ -68,7 +71,10 @@ impl MetricWords {
         let is_seen = |name: &str| self.seen.iter().any(|seen| seen == name);
         let is_requested = match Selection::parse(name) {
             Some(_) => is_seen("operations"),
-            None => name.starts_with(MARK_PREFIX) || on_request::METRICS.iter().any(|own| own.name == name),
+            None if ["lag_max", "lag_mean"].contains(&name) => {
+                self.seen.iter().any(|seen| seen.starts_with("lag_"))
+            }
+            None => name.starts_with(MARK_PREFIX) || name == "duplicates",
         };
         self.seen.is_empty() || is_seen(name) || is_requested
     }

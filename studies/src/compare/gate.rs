@@ -304,7 +304,7 @@ mod tests {
             ("latency_ms_p99<+5%", "a gate must use <= or >="),
             ("latency_ms_p99<=5%", "latency_ms_p99<=+5%; a bound on the value itself is --require"),
             ("latency_ms_p99<=++5%", "expected how much worse"),
-            ("latency_ms_p99<=+5/s", "expected how much worse"),
+            ("latency_ms_p99<=+5/s", "not a rate"),
             ("availability<=+3ms", "write availability>=-3ms"),
             ("availability>=-3ms", "not a duration"),
             ("throughput_per_s<=+5%", "write throughput_per_s>=-5%"),

@@ -18,6 +18,7 @@ use sim_core::{Distribution, Load, SimDuration};
 
 use super::Value;
 use crate::options::goal::Requirement;
+use crate::options::metric_names::Resolver;
 use crate::options::parameter::{Parameter, Range, Unit, Values};
 use crate::options::vacuous;
 use crate::refuse;
@@ -131,8 +132,12 @@ impl Setup {
                 "run.recovery and run.quiet_period are 0, so there is no time to recover after the trigger; lengthen one of them",
             );
         }
+        let mut overrides = overrides.to_vec();
         let recovered = match wanted.recovered {
-            Some(recovered) => recovered,
+            Some(mut recovered) => {
+                Resolver::new([(scenario, &[][..])], &mut overrides, &|_| {}).bound(&mut recovered)?;
+                recovered
+            }
             None => default_recovery(&base)?,
         };
         vacuous::check(std::slice::from_ref(&recovered))?;
@@ -146,7 +151,7 @@ impl Setup {
         Ok(Setup {
             size_range,
             scenario: scenario.to_string(),
-            overrides: overrides.to_vec(),
+            overrides,
             fault,
             duration_path: duration.path.clone(),
             duration: range.clone(),
