@@ -61,10 +61,13 @@ pub(crate) fn explain(name: &str) -> Option<String> {
             None => described(name, &definition(name)?, name),
         });
     }
-    if let Some((_, about)) = COMMON.iter().find(|(own, _)| *own == name) {
+    if let Some((_, about)) = COMMON.iter().chain(&[GRAMMAR]).find(|(own, _)| *own == name) {
         return Some(format!("metric {name}: {about}. A study prints the definition that its model uses."));
     }
+    if !name.contains('_') || name.contains(['.', '/']) {
+        return None;
+    }
     let words = MetricWords { quantities: OF_CLIENTS.to_vec(), ..MetricWords::default() };
-    let full = words.resolve(name).ok().filter(|_| name.contains('_'))?;
+    let full = words.resolve(name).ok()?;
     Some(described(&full, &definition(&full)?, &full))
 }

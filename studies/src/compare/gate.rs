@@ -300,7 +300,7 @@ mod tests {
     #[test]
     fn a_bad_gate_says_what_to_type() {
         for (text, says) in [
-            ("latency_ms_p99", "such as latency_ms_p99<=+5%"),
+            ("latency_ms_p99", "such as p99<=+5%"),
             ("latency_ms_p99<+5%", "a gate must use <= or >="),
             ("latency_ms_p99<=5%", "latency_ms_p99<=+5%; a bound on the value itself is --require"),
             ("latency_ms_p99<=++5%", "expected how much worse"),

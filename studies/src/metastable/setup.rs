@@ -133,15 +133,7 @@ impl Setup {
             );
         }
         let mut overrides = overrides.to_vec();
-        let recovered = match wanted.recovered {
-            Some(mut recovered) => {
-                Resolver::new([(scenario, &[][..])], &mut overrides, &|_| {}).bound(&mut recovered)?;
-                recovered
-            }
-            None => default_recovery(&base)?,
-        };
-        vacuous::check(std::slice::from_ref(&recovered))?;
-        check_direction(&recovered)?;
+        let recovered = recovery(wanted.recovered, (scenario, &base), &mut overrides)?;
         wanted.size.iter().chain(&wanted.load).try_for_each(require_numeric)?;
         let load = wanted.load.or_else(|| default_load(&base));
         let size_range = wanted.size.as_ref().and_then(|parameter| match &parameter.values {
@@ -285,6 +277,19 @@ fn default_load(base: &Scenario) -> Option<Parameter> {
     let unit = Unit::Suffix("/s".into());
     let (low, high) = (rate.get() * 0.25, rate.get() * 1.25);
     Some(parameter("clients[0].load.Open.rate".into(), low, high, unit, DEFAULT_LOAD_LEVELS))
+}
+
+/// Returns the bound that a recovered run meets, with the full name of its metric.
+fn recovery(
+    wanted: Option<Requirement>,
+    (name, base): (&str, &Scenario),
+    overrides: &mut Vec<String>,
+) -> Result<Requirement, ScenarioError> {
+    let Some(mut recovered) = wanted else { return default_recovery(base) };
+    Resolver::new([(name, &[][..])], overrides, &|_| {}).bound(&mut recovered)?;
+    vacuous::check(std::slice::from_ref(&recovered))?;
+    check_direction(&recovered)?;
+    Ok(recovered)
 }
 
 /// Returns the default recovery condition: at least 95% availability in the quiet period, or after all faults if there

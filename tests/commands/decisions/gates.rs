@@ -130,8 +130,8 @@ fn integration_systems_read_the_gates() {
 fn a_bad_gate_is_refused() {
     for (gate, says) in [
         ("latency_ms_p50<=5%", "latency_ms_p50<=+5%"),
-        ("latency_ms_p50", "such as latency_ms_p99<=+5%"),
-        ("latency_ms_p5<=+5%", "latency_ms_p50"),
+        ("latency_ms_p50", "such as p99<=+5%"),
+        ("latncy_p50<=+5%", "latency_p50"),
     ] {
         let output = gated("1ms,2ms", &[gate], &[]);
         assert_eq!(code(&output), 2, "{gate}");

@@ -234,7 +234,6 @@ fn a_question_without_a_load_or_a_metric_is_refused() {
     let bench = graph("refusals", "web: {workers: 1, steps: [{Work: 10ms}]}", "");
     for (option, says) in [
         ("--require=latncy_p98<=1s", "did you mean \"latency_p98"),
-        ("--require=latency_p99<=1s", "did you mean latency_ms_p99"),
         ("--set=clients=[]", "has no load"),
         ("--require=availability>=99.9", "99.9%"),
     ] {

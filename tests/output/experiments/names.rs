@@ -103,10 +103,11 @@ fn with_first_value(setting: &str) -> &str {
 }
 
 #[test]
-fn the_first_words_of_a_metric_are_enough() {
-    let found = document("sweep raft/first-election --vary nodes=3,5 --metric elections --seeds 1");
-    assert_eq!(found["curves"][0]["metric"], "elections_won");
-    assert_eq!(code(&run("sweep raft/first-election --vary nodes=3,5 --metric leader_first")), 2);
+fn words_name_a_metric_and_a_beginning_only_suggests() {
+    let found = document("sweep raft/first-election --vary nodes=3,5 --metric elections_started --seeds 1");
+    assert_eq!(found["curves"][0]["metric"], "mark_election started");
+    let said = err(&run("sweep raft/first-election --vary nodes=3,5 --metric elections"));
+    assert!(said.contains("did you mean \"elections_won\""), "{said}");
 }
 
 #[test]
