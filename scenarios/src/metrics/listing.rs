@@ -55,10 +55,11 @@ pub(crate) fn explain(name: &str) -> Option<String> {
         let declared = metric::quantity(full).map(|quantity| format!("\n\n{quantity}")).unwrap_or_default();
         format!("metric {title}: {about}{declared}")
     };
-    if let Some(metric) = metric::descriptor(name) {
+    let listed = || all_declared().find(|metric| metric.name == name);
+    if let Some(metric) = metric::descriptor(name).or_else(listed) {
         return Some(match metric::family(name) {
             Some(_) => described(metric.name, metric.text, name),
-            None => described(name, &definition(name)?, name),
+            None => described(name, definition(name).as_deref().unwrap_or(metric.text), name),
         });
     }
     if let Some((_, about)) = COMMON.iter().chain(&[GRAMMAR]).find(|(own, _)| *own == name) {

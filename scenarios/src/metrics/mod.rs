@@ -130,7 +130,7 @@ impl MetricWords {
         match placeholder(pattern).map(|(_, placeholder, _)| placeholder) {
             None => CommonQuantity::ALL.iter().all(|quantity| quantity.name() != name),
             Some("part") if pattern.ends_with('>') => Phase::parse(part).is_some(),
-            Some("kind" | "client") => is_kind_or_client(part),
+            Some("kind" | "client") => is_kind_or_client(part) || part == "invoke",
             Some("entry point") => is_kind_or_client(part) || self.entry_points.iter().any(|own| own == part),
             Some("edge") => part.contains('→'),
             Some(_) if pattern.starts_with(MARK_PREFIX) => {
