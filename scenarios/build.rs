@@ -8,7 +8,7 @@ use std::{env, fs, io};
 fn main() -> io::Result<()> {
     embed("library")?;
     embed("comparisons")?;
-    ["metric", "setting", "fault", "model"].into_iter().try_for_each(synonyms)?;
+    ["metric", "setting", "choice", "fault", "role", "model"].into_iter().try_for_each(synonyms)?;
     println!("cargo::rustc-env=SQUALL_SOURCES={:016x}", sources()?);
     Ok(())
 }

@@ -95,7 +95,7 @@ fn of_model(name: &str) -> Option<(&'static str, String)> {
         letters(name.strip_suffix(library::HEALTHY).and_then(|name| name.strip_suffix('/')).unwrap_or(name));
     let models = || registry::models().entries.iter().filter(|model| !model.is_of_programs);
     let named = |name: &str| models().find(|model| letters(model.name) == name);
-    let model = named(&name).or_else(|| named(synonyms::MODELS.meaning_of(&name)?))?;
+    let model = named(&name).or_else(|| synonyms::MODELS.meanings_of(&name).find_map(named))?;
     let rest = r#"nodes: 3, load: "100/s", duration: "10s", drain: "2s", checks: [Invariants]"#;
     let own = library::healthy(model.name).and_then(|name| Some((name, library::text(name)?.into())));
     Some(own.unwrap_or_else(|| (model.name, format!("(model: {}(), {rest})", model.name))))

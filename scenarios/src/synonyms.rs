@@ -1,6 +1,5 @@
-//! The glossary's other names for settings, faults and models. The build script takes them from `glossary/terms.ron`.
-
-use crate::syntax::letters;
+//! The glossary's other names for settings, choices, faults, roles and models. The build script takes them from
+//! `glossary/terms.ron`.
 
 /// Each name with the word that it stands for.
 pub(crate) struct Synonyms(pub(crate) &'static [(&'static str, &'static str)]);
@@ -8,12 +7,21 @@ pub(crate) struct Synonyms(pub(crate) &'static [(&'static str, &'static str)]);
 pub(crate) const SETTINGS: Synonyms = Synonyms(include!(concat!(env!("OUT_DIR"), "/setting_synonyms.rs")));
 pub(crate) const FAULTS: Synonyms = Synonyms(include!(concat!(env!("OUT_DIR"), "/fault_synonyms.rs")));
 pub(crate) const MODELS: Synonyms = Synonyms(include!(concat!(env!("OUT_DIR"), "/model_synonyms.rs")));
+pub(crate) const CHOICES: Synonyms = Synonyms(include!(concat!(env!("OUT_DIR"), "/choice_synonyms.rs")));
+pub(crate) const ROLES: Synonyms = Synonyms(include!(concat!(env!("OUT_DIR"), "/role_synonyms.rs")));
 
 impl Synonyms {
-    /// Ignores case, separators and a plural.
-    pub(crate) fn meaning_of(&self, typed: &str) -> Option<&'static str> {
+    /// Returns the words for which a name may stand, in one model or another. Ignores case, separators and a plural.
+    pub(crate) fn meanings_of(&self, typed: &str) -> impl Iterator<Item = &'static str> + use<> {
         let typed = letters(typed);
-        let is_meant = |name: &str| letters(name) == typed || typed.strip_suffix('s') == Some(&letters(name));
-        self.0.iter().find(|(name, _)| is_meant(name)).map(|(_, meaning)| *meaning)
+        let is_meant =
+            move |name: &str| letters(name) == typed || typed.strip_suffix('s') == Some(&letters(name));
+        self.0.iter().filter(move |(name, _)| is_meant(name)).flat_map(|(_, meanings)| meanings.split(' '))
     }
+}
+
+/// Returns a name in lower case, without the separators between its words.
+#[must_use]
+pub fn letters(name: &str) -> String {
+    name.to_lowercase().replace([' ', '-', '_', '.'], "")
 }

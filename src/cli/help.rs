@@ -44,6 +44,16 @@ mod tests {
     }
 
     #[test]
+    fn each_help_fits_two_screens() {
+        let mut grammar = grammar().term_width(100);
+        grammar.build();
+        for command in grammar.get_subcommands_mut() {
+            let lines = command.render_help().to_string().lines().count();
+            assert!(lines <= 80, "{} has {lines} lines", command.get_name());
+        }
+    }
+
+    #[test]
     fn every_command_has_one_job_and_one_line() {
         for command in grammar().get_subcommands() {
             let name = command.get_name();

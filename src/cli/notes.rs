@@ -2,7 +2,7 @@
 
 use indexmap::IndexSet;
 use scenarios::campaigns::manifest::RunManifest;
-use scenarios::format::escape::quoted;
+use scenarios::format::escape::{as_options, quoted};
 use scenarios::format::short_forms::{FaultLines, Reading};
 use scenarios::format::validated::ValidScenario;
 use studies::options::metric_names::Completion;
@@ -64,6 +64,9 @@ pub fn completion(completion: Completion<'_>) {
             say!("squall: {typed}: {definition}")
         }
         Completion::Metric { typed, full, definition } => say!("squall: {typed} is {full}: {definition}"),
+        Completion::SameWork { overrides } => {
+            say!("squall: all models get the same work:{}", as_options(overrides))
+        }
         Completion::Check { addition, scenario } => {
             let place = scenario.map_or(String::new(), |name| format!(" to {name}"));
             say!("squall: adding the check{place}, as with --set {}", quoted(addition));

@@ -18,7 +18,7 @@ use crate::input::override_files;
 pub struct CompareOptions {
     /// Create a candidate for each value of a field, as in pre_vote=true,false or loss=0%..20%. Numbers give a curve;
     /// repeat for a grid over several fields
-    #[arg(long, value_name = "PATH=V1,V2,…", value_parser = listed, add = crate::cli::complete::fields())]
+    #[arg(long, value_name = "PATH=V1,V2,…", value_parser = listed, add = crate::cli::complete::fields(), display_order = 1)]
     pub vary: Vec<Vary>,
     /// Compare the scenario before and after this override, or those in @FILE; repeatable. For a capsule,
     /// also says whether the change cures its run
@@ -30,11 +30,11 @@ pub struct CompareOptions {
     pub bad_days: bool,
     /// Metrics to compare, as in write_p99,errors,messages; the name of a check gives its failure rate. least:NAME or
     /// most:NAME says which way is better [default: the comparison's, else those of --require, else a summary]
-    #[arg(long, value_name = "NAME", value_delimiter = ',', add = crate::cli::complete::metrics())]
+    #[arg(long, value_name = "NAME", value_delimiter = ',', add = crate::cli::complete::metrics(), display_order = 2)]
     pub metric: Vec<String>,
     /// Bound that the recommended candidate must meet, as in 'p99 < 500ms' or 'availability >= 99.9%'; repeatable. The
     /// first metric ranks the candidates that meet every bound
-    #[arg(long = "require", value_name = "METRIC<BOUND", add = crate::cli::complete::metrics())]
+    #[arg(long = "require", value_name = "METRIC<BOUND", add = crate::cli::complete::metrics(), display_order = 3)]
     pub require: Vec<Requirement>,
     /// Largest regression allowed from the baseline, as in 'p99 <= +5%' or 'throughput >= -2%'; repeatable.
     /// Adds seeds until it is decided, and exits 0 only if it passes
@@ -45,7 +45,7 @@ pub struct CompareOptions {
     pub baseline: Option<String>,
     /// Number of seeds, starting at 1, or a range A..B that excludes B. --gate, --require and --precision
     /// add more [default: the comparison's, else 100]
-    #[arg(long, value_name = "N|A..B", value_parser = seeds)]
+    #[arg(long, value_name = "N|A..B", value_parser = seeds, display_order = 3)]
     pub seeds: Option<Seeds>,
     /// Add seeds until every confidence interval is at most ±SHARE of the baseline's mean, as in 2%; 0% adds none
     /// [default: the comparison's, else 0%]
@@ -68,7 +68,7 @@ pub struct CompareOptions {
 pub struct SweepOptions {
     /// Setting to vary, by its path or an unambiguous name, as in loss=0%..20% or r=1,2,3. A range has five values;
     /// append :7 for seven, or :log for a logarithmic scale. A second --vary draws a line for each of its values
-    #[arg(long, value_name = "PATH=LOW..HIGH|V1,V2,…", required = true, add = crate::cli::complete::fields())]
+    #[arg(long, value_name = "PATH=LOW..HIGH|V1,V2,…", required = true, add = crate::cli::complete::fields(), display_order = 1)]
     pub vary: Vec<Parameter>,
     /// Number of points in a Latin hypercube [default: the full grid]
     #[arg(long, value_name = "POINTS", value_parser = clap::value_parser!(u32).range(2..=1000))]
@@ -78,7 +78,7 @@ pub struct SweepOptions {
     pub design_seed: u64,
     /// Metrics to draw, as in write_p99,downtime,messages; the name of a check gives its failure rate. least:NAME also
     /// minimizes that metric, and most:NAME maximizes it
-    #[arg(long, value_name = "NAME", value_delimiter = ',')]
+    #[arg(long, value_name = "NAME", value_delimiter = ',', display_order = 2)]
     pub metric: Vec<String>,
     /// Search for the value of the first --vary at which a check or a bound such as 'p99 < 80ms' begins to fail
     /// [default: the check in --metric, else any]
@@ -94,7 +94,7 @@ pub struct SweepOptions {
     #[arg(long, value_name = "NAME")]
     pub maximize: Option<String>,
     /// Bound that the mean of a metric must meet, as in 'p99 < 200ms' or 'availability >= 99.9%'; repeatable
-    #[arg(long = "require", value_name = "METRIC<BOUND", add = crate::cli::complete::metrics())]
+    #[arg(long = "require", value_name = "METRIC<BOUND", add = crate::cli::complete::metrics(), display_order = 3)]
     pub require: Vec<Requirement>,
     /// Two metrics for a Pareto front; write least:NAME (lower is better) or most:NAME (higher is better) if squall
     /// does not know which is better
@@ -108,7 +108,7 @@ pub struct SweepOptions {
     pub confirm: u64,
     /// Number of seeds per point, starting at 1, or a range A..B that excludes B. With --halving: the seeds of the
     /// first round [default: 20, or 100 with --threshold]
-    #[arg(long, value_name = "N|A..B", value_parser = seeds)]
+    #[arg(long, value_name = "N|A..B", value_parser = seeds, display_order = 3)]
     pub seeds: Option<Seeds>,
     /// Number of parallel runs [default: number of processors]
     #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
@@ -120,13 +120,13 @@ pub struct SweepOptions {
 pub struct CapacityOptions {
     /// The objective, as in 'p99 <= 300ms' or 'availability >= 99.9%'; repeatable [default: the scenario's checks
     /// Objective, Available and Latency]
-    #[arg(long, value_name = "METRIC<BOUND", add = crate::cli::complete::metrics())]
+    #[arg(long, value_name = "METRIC<BOUND", add = crate::cli::complete::metrics(), display_order = 3)]
     pub require: Vec<Requirement>,
     /// Try no failures
     #[arg(long)]
     pub healthy: bool,
     /// Most seeds for a row, starting at 1, or a range A..B that excludes B. A 95% interval requires 6 [default: 6]
-    #[arg(long, value_name = "N|A..B", value_parser = seeds)]
+    #[arg(long, value_name = "N|A..B", value_parser = seeds, display_order = 3)]
     pub seeds: Option<Seeds>,
     /// Number of parallel runs [default: number of processors]
     #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]

@@ -4,6 +4,7 @@
 mod counts;
 mod determinism;
 mod duplicates;
+mod fault_lines;
 mod knobs;
 mod metric_names;
 mod museum;

@@ -11,6 +11,7 @@ use crate::format::error::ScenarioError;
 use crate::format::escape::file_argument;
 use crate::format::short_forms::Word;
 use crate::format::validated::ValidScenario;
+use crate::synonyms::CHOICES;
 use crate::syntax::distributions::MEAN;
 use crate::syntax::{Correction, Diagnostic, letters, nearest, path_steps};
 
@@ -72,7 +73,8 @@ pub(super) fn path_of(
     let own = candidates
         .first()
         .map(|setting| shortest_name(&all, setting).unwrap_or_else(|| setting.path.clone()));
-    let meant = word.or(own).or_else(|| Some(error.correction.clone()?.meant));
+    let by_value = own.clone().filter(|_| candidates.len() == 1 && !candidates[0].choices.is_empty());
+    let meant = by_value.or(word).or(own).or_else(|| Some(error.correction.clone()?.meant));
     let line = |setting: &&Setting| match shortest_name(&all, setting) {
         Some(short) => format!("\n  {short}, for {}", setting.path),
         None => format!("\n  {}", setting.path),
@@ -158,8 +160,10 @@ fn matching<'a>(all: &'a [Setting], name: &str) -> Vec<&'a Setting> {
 fn related<'a>(all: &'a [Setting], name: &str, value: &str) -> Vec<&'a Setting> {
     let name = name.to_lowercase();
     let primary = || all.iter().filter(|setting| !setting.is_secondary);
-    let is_chosen =
-        |setting: &&Setting| setting.choices.iter().any(|choice| letters(choice) == letters(value));
+    let is_chosen = |setting: &&Setting| {
+        let is_own = |name: &str| setting.choices.iter().any(|choice| letters(choice) == letters(name));
+        is_own(value) || CHOICES.meanings_of(value).any(is_own)
+    };
     if let [only] = primary().filter(is_chosen).collect::<Vec<_>>()[..]
         && value.parse::<bool>().is_err()
     {
@@ -173,7 +177,9 @@ fn related<'a>(all: &'a [Setting], name: &str, value: &str) -> Vec<&'a Setting> 
         (is_near, hits(&setting.path), hits(&setting.path) == 0 && hits(&setting.about) > 0)
     };
     let best = primary().map(score).max().filter(|best| *best != (false, 0, false));
-    primary().filter(|setting| Some(score(setting)) == best).collect()
+    let mut found: Vec<&Setting> = primary().filter(|setting| Some(score(setting)) == best).collect();
+    found.sort_by_key(|setting| !setting.path.starts_with("model."));
+    found
 }
 
 /// Returns advice for a field that one of the settings has only with another value.

@@ -6,9 +6,12 @@ use sim_core::{Describe as _, Routing};
 use super::short_names;
 use crate::format::error::ScenarioError;
 use crate::format::short_forms::common::{self, Change};
+use crate::format::short_forms::other_names;
 use crate::format::short_forms::{self, FaultLines, Part, Reading, Word};
 use crate::format::validated::ValidScenario;
+use crate::synonyms::SETTINGS;
 use crate::syntax::{Document, Node, ParseError, SourceSpan, Step, path_steps, path_text};
+use sim_core::types::describe::Shape;
 
 /// The name that adds a fault, and whose parts change the last one: `fault.for=4s`.
 pub const FAULT: &str = "fault";
@@ -57,7 +60,7 @@ pub fn expand(scenario: ValidScenario, overrides: &[String]) -> Result<Expanded,
     let mut lines: Vec<&String> = overrides.iter().chain(&kept_load).collect();
     let is_part = |line: &str| name_of(line).strip_prefix(FAULT).is_some_and(|rest| rest.starts_with('.'));
     let is_load = |name: &str| {
-        name == Word::Load.name() || Word::for_synonym(name).is_some_and(|word| word == Word::Load.name())
+        name == Word::Load.name() || SETTINGS.meanings_of(name).any(|word| word == Word::Load.name())
     };
     lines.sort_by_key(|line| is_load(name_of(line)) || is_part(line));
     lines.into_iter().try_for_each(|line| expansion.add(line))?;
@@ -80,18 +83,30 @@ impl Expansion {
             return self.add_part(line, part, value);
         }
         // With a capital, as in `web.Timeout`, a name is first that of a policy.
-        let is_word = Word::of(name).is_some_and(|(_, word)| name.ends_with(word.name()));
-        if is_word && self.add_word(name, line)? {
+        let word = Word::of(name).map(|(_, word)| word);
+        if word.is_some_and(|word| word.is_common() && name.ends_with(word.name()))
+            && self.add_word(name, line)?
+        {
             return Ok(());
         }
-        let other = Word::for_synonym(name).unwrap_or(name.into());
+        let model = self.valid.scenario.model.name();
+        let own = short_forms::homes(model).next().map_or(Shape::NOTHING, |(_, shape)| shape);
+        let meaning =
+            other_names::meaning(own, name, value).filter(|_| word.is_none() && !line.contains("+="));
+        if let Some(meaning) = &meaning
+            && Word::of(&meaning.name).is_none()
+        {
+            let path = format!("model.{model}.{}", meaning.name);
+            self.add_path(&format!("{name}={}", meaning.choice(value).unwrap_or(value)), path);
+            return Ok(());
+        }
+        let other = meaning.map_or(name.into(), |meaning| meaning.name);
+        let is_share = other == Word::ReadShare.name();
         match self.path_of(line) {
-            Ok(None) if is_word || Word::of(&other).is_none() || self.tried(line).is_ok() => {
-                self.push(line.into())
-            }
-            Ok(Some(path)) => self.add_path(line, path),
-            _ if !is_word && self.add_word(&other, line)? => {}
-            Ok(None) => self.push(line.into()),
+            Ok(None) if Word::of(&other).is_none() || self.tried(line).is_ok() => self.push(line.into()),
+            Ok(Some(path)) if !is_share => self.add_path(line, path),
+            _ if self.add_word(&other, line)? => {}
+            Ok(_) => self.push(line.into()),
             Err(error) => return Err(error),
         }
         Ok(())

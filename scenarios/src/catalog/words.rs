@@ -9,7 +9,7 @@ A fault is one line, after --fault or in `faults:`: VERB [WHOM] [AMOUNT] [at T] 
   crash leader at 5s for 2s            kill minority every 10s for 2s
   partition n0 n1 | n2 n3 n4 at 3s     slow stock 3x for 10s
 WHOM is a node, role, service or zone, a count such as `2 followers`, or `minority`, `majority` or `all`.
-Without `at`, it begins after a third of the run. Without `for`, it lasts to the end.
+Without `at`, it begins after a third of the run. Without `for`, it heals at the end of `duration`.
 --vary changes the last one by fault.at, fault.every, fault.for, fault.whom or fault.amount.";
 
 /// Returns the beginning of a line for each verb of a kind of fault, such as `slow WHOM 3x` for `Slow`.
@@ -21,7 +21,7 @@ pub(super) fn samples(kind: &str) -> Vec<String> {
 /// Describes the common setting or the verb with this name.
 pub(super) fn explain(name: &str) -> Option<String> {
     let name = normalize(name);
-    let word = Word::ALL.iter().find(|(_, own, _)| normalize(own) == name);
+    let word = Word::ALL.iter().chain(&Word::MORE[..1]).find(|(_, own, _)| normalize(own) == name);
     let setting = word.map(|(_, own, about)| {
         format!("common setting {own}: {about}\nIt works after --set and --vary, and at the top of a file.")
     });

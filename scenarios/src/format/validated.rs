@@ -7,7 +7,7 @@ use crate::format::arrivals::{Arrivals, Layout, has_many_times, serialize_apart}
 use crate::format::error::ScenarioError;
 use crate::format::header_comment::Header;
 use crate::format::ignored::{self, Dropped};
-use crate::format::library::comment_of;
+use crate::format::library::{self, comment_of};
 use crate::format::schema::{CheckSpec, Expect, LimitsSpec, Scenario};
 use crate::format::short_forms::Reading;
 use crate::format::teaching::{self, scenario_document, with_teaching_of};
@@ -202,8 +202,9 @@ impl ValidScenario {
     #[must_use]
     pub fn about(&self) -> String {
         let about = self.scenario.description.trim();
-        // A capsule's description is the title of its failure.
-        let is_outdated = self.changed && self.is_capsule && !about.is_empty();
+        // A capsule's description is the title of its failure, and that of a healthy scenario promises no fault.
+        let is_healthy = library::healthy(self.scenario.model.name()) == Some(&self.name);
+        let is_outdated = self.changed && (self.is_capsule || is_healthy) && !about.is_empty();
         let about = &if is_outdated { format!("Without the changes: {about}") } else { about.into() };
         let with =
             |caveat| format!("{}. {caveat}", about.trim_end_matches('.')).trim_start_matches(". ").into();

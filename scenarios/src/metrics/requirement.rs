@@ -25,6 +25,15 @@ pub struct Requirement {
 /// Returns the name, the comparison and the amount of a bound.
 #[must_use]
 pub fn parts(text: &str) -> Option<(&str, &str, &str)> {
+    // Only the end of a range makes an equation a bound.
+    if let Some((name, amount)) = text.split_once('=').filter(|(name, _)| !name.ends_with(['<', '>'])) {
+        let (name, amount) = (name.trim(), amount.trim_start_matches('=').trim());
+        return match amount {
+            "0" | "0%" | "0ms" | "0s" => Some((name, "<=", amount)),
+            "100%" => Some((name, ">=", amount)),
+            _ => None,
+        };
+    }
     // The `>` of an arrow belongs to the name of an edge.
     let is_comparison = |(at, sign): &(usize, &str)| *sign == "<" || !text[..*at].ends_with('-');
     let (at, _) = text.match_indices(['<', '>']).find(is_comparison)?;

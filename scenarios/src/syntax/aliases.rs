@@ -5,6 +5,7 @@
 
 use sim_core::types::describe::{Description, Member, Shape};
 
+use crate::synonyms::{CHOICES, letters};
 use crate::syntax::error::ParseError;
 use crate::syntax::path::{self, Segment, Step};
 use crate::syntax::tree::{Kind, Name, Node};
@@ -89,22 +90,19 @@ pub(super) fn descend(step: &mut Step, node: Option<&Node>, shape: Shape) -> Opt
     descend(step, content(node?), variant.shape)
 }
 
-/// Returns the variant with this name or alias, or else the only one whose letters are those of the name.
-pub(super) fn choice_named(variants: &[Member], name: &str) -> Option<Member> {
+/// Returns the variant with this name or alias, or else the only one with the same letters, or else the one that the glossary
+/// names.
+pub(crate) fn choice_named(variants: &[Member], name: &str) -> Option<Member> {
     // `None` may be the absent value of an optional choice.
-    let may_differ = name != "None" && name.starts_with(char::is_alphabetic);
+    let may_differ = name != "None" && name.contains(char::is_alphabetic) && !name.starts_with('-');
     Member::find(variants, name).or_else(|| {
         let wanted = may_differ.then(|| letters(name))?;
         let mut found = variants
             .iter()
             .filter(|own| own.aliases.iter().chain([&own.name]).any(|own| letters(own) == wanted));
-        found.next().filter(|_| found.next().is_none()).copied()
+        let own = found.next().filter(|_| found.next().is_none()).copied();
+        own.or_else(|| CHOICES.meanings_of(name).find_map(|name| Member::find(variants, name)))
     })
-}
-
-/// Returns a name in lower case, without the spaces, hyphens and underscores between its words.
-pub fn letters(name: &str) -> String {
-    name.to_lowercase().replace([' ', '-', '_'], "")
 }
 
 /// The single value in a node's brackets.
@@ -181,6 +179,12 @@ impl Renamer<'_> {
                     distributions::expand(node);
                     Ok(())
                 }
+                (description, Kind::Text(text))
+                    if text.contains(' ') && distributions::is_backoff(&description) =>
+                {
+                    distributions::expand_backoff(node);
+                    Ok(())
+                }
                 (description, _) if description.is_enum => self.variant(node, &description.members),
                 (description, Kind::Record(name, fields)) => {
                     standardize_struct_name(name.as_mut(), &description);
@@ -232,7 +236,7 @@ impl Renamer<'_> {
 
     fn variant(&self, node: &mut Node, variants: &[Member]) -> Result<(), ParseError> {
         // A product's name for a variant may be a number, or need quotes: `1`, `"when-synced"`.
-        if let Kind::Number(text) | Kind::Text(text) = &node.kind
+        if let Kind::Number(text) | Kind::Quantity(text) | Kind::Text(text) = &node.kind
             && choice_named(variants, text).is_some_and(|variant| variant.name != text)
         {
             node.kind = Kind::Word(text.clone());
@@ -244,6 +248,9 @@ impl Renamer<'_> {
         };
         let Some(variant) = choice_named(variants, name) else { return Ok(()) };
         variant.name.clone_into(name);
+        if matches!(variant.shape, Shape::Fields(fields) if fields.iter().all(Member::is_optional)) {
+            *node = node.with_brackets();
+        }
         let renamed = match &mut node.kind {
             Kind::Tuple(_, items) if items.len() == 1 => self.value(&mut items[0], variant.shape),
             // A variant can contain a struct's fields or a tuple's items directly, without a second pair of brackets.

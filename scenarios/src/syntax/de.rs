@@ -212,8 +212,8 @@ impl<'a> NodeDeserializer<'a> {
             Kind::Text(text) if variants.contains(&"Fixed") && !variants.contains(&text.as_str()) => {
                 ("Fixed", node.span, Some(NodeDeserializer::of(node)))
             }
-            // So that a study can count through quorum sizes: `r=1..3`.
-            Kind::Number(_) if self.is_override() && variants.contains(&"Replicas") => {
+            // The size of a quorum: `r: 2`.
+            Kind::Number(_) if variants.contains(&"Replicas") => {
                 ("Replicas", node.span, Some(NodeDeserializer::of(node)))
             }
             Kind::Text(text) if self.is_override() => (text.as_str(), node.span, None),

@@ -1,6 +1,7 @@
 //! Random durations in a syntax tree, and in words: `20ms to 40ms`. An override of the `mean` scales one that has no such
 //! field, and keeps its shape.
 
+use sim_core::policy::backoff::Backoff;
 use sim_core::types::describe::{Description, Shape};
 use sim_core::{Describe as _, Distribution, SimDuration};
 
@@ -12,6 +13,25 @@ use crate::syntax::{de, locate};
 
 pub(crate) const MEAN: &str = "mean";
 
+/// The spread of `lognormal 30ms`, at which the p99 is about three times the median.
+const SIGMA: f64 = 0.5;
+
+/// The cap of the backoff `exponential 20ms`, as a multiple of its first wait.
+const CAP_FACTOR: u64 = 32;
+
+pub(super) fn is_backoff(description: &Description) -> bool {
+    Backoff::SHAPE.description().is_some_and(|own| description.is_same(&own))
+}
+
+/// Replaces a backoff such as `exponential 20ms` by its long form.
+pub(super) fn expand_backoff(node: &mut Node) {
+    let words: Vec<&str> = node.as_text().unwrap_or_default().split_whitespace().collect();
+    if let Some(Distribution::Exponential { mean: base }) = of_words(&words) {
+        let cap = SimDuration(base.0.saturating_mul(CAP_FACTOR));
+        *node = Node::built(&format!("Exponential(base: \"{base}\", cap: \"{cap}\")"), node.span);
+    }
+}
+
 pub(crate) fn is_distribution(description: &Description) -> bool {
     Distribution::SHAPE.description().is_some_and(|own| description.is_same(&own))
 }
@@ -22,13 +42,16 @@ pub(crate) fn read(node: &Node, shape: Shape) -> Option<Distribution> {
         .then(|| de::read_at::<Option<Distribution>>(node).ok().flatten())?
 }
 
-/// Reads `20ms`, `20ms to 40ms` or `exponential 30ms`.
+/// Reads `20ms`, `20ms to 40ms`, `exponential 30ms` or `lognormal 30ms`.
 pub(crate) fn of_words(words: &[&str]) -> Option<Distribution> {
     match *words {
         [time] => time.parse().ok().map(Distribution::Fixed),
         [min, "to", max] => Some(Distribution::Uniform { min: min.parse().ok()?, max: max.parse().ok()? }),
         [kind, mean] if kind.eq_ignore_ascii_case("exponential") => {
             Some(Distribution::Exponential { mean: mean.parse().ok()? })
+        }
+        [kind, median] if kind.eq_ignore_ascii_case("lognormal") => {
+            Some(Distribution::LogNormal { median: median.parse().ok()?, sigma: SIGMA })
         }
         _ => None,
     }
@@ -40,6 +63,7 @@ pub(crate) fn in_words(distribution: &Distribution) -> Option<String> {
         Distribution::Fixed(time) => Some(time.to_string()),
         Distribution::Uniform { min, max } => Some(format!("{min} to {max}")),
         Distribution::Exponential { mean } => Some(format!("exponential {mean}")),
+        Distribution::LogNormal { median, sigma } if *sigma == SIGMA => Some(format!("lognormal {median}")),
         _ => None,
     }
 }

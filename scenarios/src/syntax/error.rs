@@ -195,7 +195,12 @@ impl ParseError {
         // serde lists a member's aliases too.
         let listed = Vec::from_iter(valid.iter().map(|name| standard(name)).collect::<IndexSet<String>>());
         // An override splits a product's `min.insync.replicas` at its first dot.
-        let longer = |name: &str| valid.iter().copied().find(|own| own.starts_with(&format!("{name}_")));
+        let longer = |name: &str| {
+            valid
+                .iter()
+                .copied()
+                .find(|own| own.starts_with(&format!("{name}_")) || own.ends_with(&format!("_{name}")))
+        };
         self = match listed.as_slice() {
             [only] => self.expecting(only),
             _ => self.expecting(format!("one of {}", listed.join(", "))),

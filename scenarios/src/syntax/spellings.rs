@@ -26,9 +26,12 @@ pub(super) fn translate(node: &Node, field: &Member) -> Option<Kind> {
     };
     let text = node.scalar()?;
     match spelling {
-        Spelling::Milliseconds if matches!(field.shape, Shape::Plain("u32", _)) => {
-            let ns = text.parse::<SimDuration>().ok()?.0;
-            ns.is_multiple_of(1_000_000).then(|| Kind::Number((ns / 1_000_000).to_string()))
+        Spelling::Milliseconds | Spelling::Seconds if matches!(field.shape, Shape::Plain("u32", _)) => {
+            let (ns, unit) = (
+                text.parse::<SimDuration>().ok()?.0,
+                if spelling == Spelling::Seconds { 1_000_000_000 } else { 1_000_000 },
+            );
+            ns.is_multiple_of(unit).then(|| Kind::Number((ns / unit).to_string()))
         }
         Spelling::Milliseconds => duration(text, "ms"),
         Spelling::Seconds => duration(text, "s"),

@@ -11,8 +11,9 @@ use super::slurm::SlurmArgs;
 /// Options of `cluster`.
 #[derive(Debug, Args)]
 pub struct ClusterArgs {
-    /// Job scheduler that runs the shards [default: the first one installed; asks before using Kubernetes]
-    #[arg(long, value_name = "ENGINE", value_enum)]
+    /// Job scheduler that runs the shards: slurm, hyperqueue or kubernetes [default: the first one installed; asks before
+    /// using Kubernetes]
+    #[arg(long, value_name = "ENGINE", value_enum, hide_possible_values = true)]
     pub on: Option<Scheduler>,
     /// Directory for the job's files, its shards and the result, on a file system that all workers share
     #[arg(long = "out", value_name = "DIR", default_value = "squall-cluster", value_hint = ValueHint::DirPath)]

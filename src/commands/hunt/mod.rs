@@ -64,8 +64,8 @@ pub struct HuntArgs {
     /// First seed; the same seed and number of runs give the same result [default: the capsule's seed, else 1]
     #[arg(long, value_name = "N")]
     pub seed: Option<u64>,
-    /// Use only this search strategy, instead of alternating between all of them
-    #[arg(long, value_name = "STRATEGY")]
+    /// Use only this search strategy, instead of all in turn: seeds, chaos, order, guided, checklist, rough or outages
+    #[arg(long, value_name = "STRATEGY", hide_possible_values = true)]
     pub by: Option<StrategyArg>,
     /// Only add faults: keep the scenario's load, length, network, cluster and model settings. Without this flag, only
     /// the settings given with --set stay

@@ -149,7 +149,7 @@ impl Walk<'_> {
     fn spelled(&mut self, spelling: Spelling, shape: Shape) -> Value {
         let amount = |pattern: &str| json!({"type": ["string", "number"], "pattern": pattern, "minimum": 0});
         match spelling {
-            Spelling::Milliseconds if matches!(shape, Shape::Plain("u32", _)) => {
+            Spelling::Milliseconds | Spelling::Seconds if matches!(shape, Shape::Plain("u32", _)) => {
                 self.value(SimDuration::SHAPE)
             }
             Spelling::Seconds | Spelling::Milliseconds => amount("^[0-9.][0-9_.]*m?$"),

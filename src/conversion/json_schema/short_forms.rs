@@ -15,8 +15,10 @@ impl Walk<'_> {
             *zones = json!(["array", "integer"]);
         }
         let time = "[0-9.][0-9_.]* *[a-zµμ]+";
-        let pattern = format!("^({time} +to +{time}|[eE]xponential +{time})$");
+        let pattern = format!("^({time} +to +{time}|([eE]xponential|[lL]ognormal) +{time})$");
         self.allow("Distribution", json!({"type": "string", "pattern": pattern}));
+        self.allow("Backoff", json!({"type": "string", "pattern": format!("^exponential +{time}$")}));
+        self.allow("ConsistencyLevel", json!({"type": "integer", "minimum": 1}));
         if let Some(models) = self.root.member("model") {
             self.add_lines(root);
             self.add_services();
@@ -49,7 +51,7 @@ impl Walk<'_> {
         or(&mut root["properties"]["faults"]["items"], [lines, json!(plans)]);
         self.allow("Target", json!({"type": "string", "pattern": "^[a-z0-9]"}));
         let about = "A bound, such as `availability >= 99%` or `read_p95 < 80ms`.";
-        self.allow("CheckSpec", json!({"type": "string", "pattern": "[<>]", "description": about}));
+        self.allow("CheckSpec", json!({"type": "string", "pattern": "[<>=]", "description": about}));
         let traffic = &mut root["properties"]["load"]["additionalProperties"];
         let one = json!({"anyOf": [self.value(Rate::SHAPE), traffic, self.value(Load::SHAPE)]});
         *traffic = json!({"anyOf": [one, {"type": "array", "items": one}]});
@@ -62,7 +64,7 @@ impl Walk<'_> {
 
     fn word(&mut self, word: Word) -> Value {
         let mut schema = self.value(word.shape());
-        schema["description"] = json!(Word::ALL[word as usize].2);
+        schema["description"] = json!(word.about());
         schema
     }
 
@@ -71,7 +73,7 @@ impl Walk<'_> {
             return;
         }
         for owner in ["ServiceSpec", "Users", "Edge"] {
-            for word in [Word::Timeout, Word::Retries] {
+            for word in Word::OF_CALLS {
                 self.definitions[owner]["properties"][word.name()] = self.word(word);
             }
         }
@@ -95,7 +97,7 @@ impl Walk<'_> {
     fn add_top_level(&mut self, root: &mut Value, models: Shape) {
         root.as_object_mut().map(|root| root.remove("required"));
         root["anyOf"] = json!([{"required": ["model"]}, {"required": ["services"]}]);
-        for (word, name, _) in Word::ALL {
+        for (word, name, _) in Word::ALL.into_iter().chain(Word::MORE.into_iter().take(1)) {
             let schema = self.word(word);
             match root["properties"].get_mut(name) {
                 Some(field) => or(field, [schema]),

@@ -300,11 +300,11 @@ mod tests {
     #[test]
     fn a_bad_gate_says_what_to_type() {
         for (text, says) in [
-            ("latency_ms_p99", "such as latency_ms_p99<=+5%"),
+            ("latency_ms_p99", "such as p99<=+5%"),
             ("latency_ms_p99<+5%", "a gate must use <= or >="),
             ("latency_ms_p99<=5%", "latency_ms_p99<=+5%; a bound on the value itself is --require"),
             ("latency_ms_p99<=++5%", "expected how much worse"),
-            ("latency_ms_p99<=+5/s", "expected how much worse"),
+            ("latency_ms_p99<=+5/s", "not a rate"),
             ("availability<=+3ms", "write availability>=-3ms"),
             ("availability>=-3ms", "not a duration"),
             ("throughput_per_s<=+5%", "write throughput_per_s>=-5%"),

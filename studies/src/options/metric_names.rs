@@ -28,6 +28,8 @@ pub enum Completion<'a> {
     Metric { typed: &'a str, full: &'a str, definition: &'a str },
     /// An override adds a check to one scenario, or else to all.
     Check { addition: &'a str, scenario: Option<&'a str> },
+    /// These overrides give the healthy scenarios of several models the same work.
+    SameWork { overrides: &'a [String] },
 }
 
 /// The name that the user typed, by the metric's full name.

@@ -101,7 +101,10 @@ fn the_charts_of_studies_fit_a_slide() {
 fn the_readme_shows_the_chart_of_its_question() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let readme = read(root, "README.md");
-    let question = readme.lines().find_map(|line| line.strip_prefix("squall sweep ").filter(|line| line.contains("--out"))).unwrap();
+    let question = readme
+        .lines()
+        .find_map(|line| line.strip_prefix("squall sweep ").filter(|line| line.contains("--out")))
+        .unwrap();
     let dir = folder("experiments/readme");
     text_in(&dir, &format!("sweep {question}"));
     let is_current = read(&dir, "stale/curve.svg") == read(root, "book/src/figures/stale-reads.svg");

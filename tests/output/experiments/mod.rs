@@ -3,6 +3,7 @@
 mod charts;
 mod failures;
 mod inputs;
+mod language;
 mod names;
 mod screens;
 

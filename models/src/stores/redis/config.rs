@@ -41,6 +41,7 @@ pub struct Sentinel {
     pub down_after_milliseconds: u32,
     /// `failover-timeout`: time limit of each step of a failover, in milliseconds. A sentinel that has campaigned or
     /// voted waits twice this time before it campaigns again. Default: 180000.
+    #[describe(milliseconds)]
     pub failover_timeout: u32,
     /// `parallel-syncs`: number of replicas that the leader points at the new primary at a time. Default: 1.
     pub parallel_syncs: u32,
@@ -52,12 +53,16 @@ pub struct Sentinel {
     pub min_replicas_to_write: u32,
     /// `min-replicas-max-lag`: maximum age of a replica's last acknowledgement, in whole seconds. 0 turns
     /// `min-replicas-to-write` off. Default: 10.
+    #[describe(seconds)]
     pub min_replicas_max_lag: u32,
     /// `repl-timeout`: silence after which either side closes a replication link, in seconds. Default: 60.
+    #[describe(seconds)]
     pub repl_timeout: u32,
     /// `repl-diskless-sync-delay`: wait before a full resynchronization, in seconds. Default: 5.
+    #[describe(seconds)]
     pub repl_diskless_sync_delay: u32,
     /// `shutdown-timeout`: maximum time that a planned stop waits for lagging replicas, in seconds. Default: 10.
+    #[describe(seconds)]
     pub shutdown_timeout: u32,
     /// `save`: pairs of seconds and changes. A server saves a snapshot when both have passed, and at a planned stop
     /// unless the list is empty. Default: `[(3600, 1), (300, 100), (60, 10000)]`.

@@ -28,9 +28,16 @@ pub struct Term {
     /// The metric that the term and its aliases stand for, in the words of `--metric`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub metric: Option<String>,
-    /// The common setting that they stand for.
+    /// The settings that they stand for, in one model or another, with spaces between them. `reads=Repair/Plain` is a switch
+    /// between two choices.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub setting: Option<String>,
+    /// The value of a setting that they stand for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub choice: Option<String>,
+    /// The roles or groups that they stand for in a fault, in one model or another.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub role: Option<String>,
     /// The verb of a fault that they stand for.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub fault: Option<String>,
@@ -67,6 +74,10 @@ struct Line {
     metric: Option<String>,
     #[serde(default)]
     setting: Option<String>,
+    #[serde(default)]
+    choice: Option<String>,
+    #[serde(default)]
+    role: Option<String>,
     #[serde(default)]
     fault: Option<String>,
     #[serde(default)]
@@ -113,6 +124,8 @@ impl fmt::Display for Term {
         for (kind, word) in [
             ("metric", &self.metric),
             ("setting", &self.setting),
+            ("choice", &self.choice),
+            ("role", &self.role),
             ("fault", &self.fault),
             ("model", &self.model),
         ] {
@@ -131,11 +144,24 @@ impl Section {
     fn into_terms(self) -> impl Iterator<Item = Term> {
         let Section { topic, page, terms } = self;
         terms.into_iter().map(
-            move |Line { name, aliases, metric, setting, fault, model, definition, scenario }| Term {
+            move |Line {
+                      name,
+                      aliases,
+                      metric,
+                      setting,
+                      choice,
+                      role,
+                      fault,
+                      model,
+                      definition,
+                      scenario,
+                  }| Term {
                 name,
                 aliases,
                 metric,
                 setting,
+                choice,
+                role,
                 fault,
                 model,
                 // The file breaks long definitions into lines.

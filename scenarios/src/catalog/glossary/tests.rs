@@ -87,14 +87,25 @@ fn the_synonyms_of_metrics_are_those_of_the_terms() {
 
 #[test]
 fn each_term_points_to_a_word_that_exists() {
+    use crate::format::schema::FILE_SHAPE;
     use crate::format::short_forms::{VERBS, Word};
-    use crate::synonyms::{FAULTS, MODELS, SETTINGS};
+    use crate::synonyms::{CHOICES, FAULTS, MODELS, ROLES, SETTINGS};
+    let types = crate::catalog::types_in(&[FILE_SHAPE]);
+    let is_member =
+        |word: &str| types.iter().any(|own| own.members.iter().any(|member| member.is_named(word)));
+    let words = |field: &Option<String>| {
+        Vec::from_iter(field.iter().flat_map(|words| words.split([' ', '=', '/'])).map(String::from))
+    };
     for term in Term::all() {
-        assert!(term.setting.iter().all(|word| Word::of(word).is_some()), "{}", term.name);
+        let settings = [words(&term.setting), words(&term.choice)].concat();
+        assert!(settings.iter().all(|word| Word::of(word).is_some() || is_member(word)), "{}", term.name);
         assert!(term.fault.iter().all(|word| VERBS.iter().any(|verb| verb.name == word)), "{}", term.name);
         assert!(term.model.iter().all(|word| library::healthy(word).is_some()), "{}", term.name);
-        for (word, table) in [(&term.setting, &SETTINGS), (&term.fault, &FAULTS), (&term.model, &MODELS)] {
-            let is_found = |name: &str| word.is_none() || table.meaning_of(name) == word.as_deref();
+        let fields = [&term.setting, &term.choice, &term.fault, &term.role, &term.model];
+        for (field, table) in fields.into_iter().zip([SETTINGS, CHOICES, FAULTS, ROLES, MODELS]) {
+            let first = field.as_deref().and_then(|words| words.split(' ').next());
+            let is_found =
+                |name: &str| first.is_none_or(|first| table.meanings_of(name).any(|own| own == first));
             assert!(term.names().all(is_found), "{}: a word must be in the line of the names", term.name);
         }
     }

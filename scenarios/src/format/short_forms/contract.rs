@@ -30,7 +30,7 @@ pub(crate) fn contracted(scenario: &Scenario, text: &str) -> Option<String> {
 /// Writes the faults as lines, the checks as bounds, and random durations in words.
 pub(super) fn shorten_values(scenario: &Scenario, root: &mut Node) {
     fn shorten_durations(node: &mut Node) {
-        let is_duration = matches!(node.name(), Some("Uniform" | "Exponential" | "Fixed"));
+        let is_duration = matches!(node.name(), Some("Uniform" | "Exponential" | "LogNormal" | "Fixed"));
         match is_duration.then(|| distributions::in_words(&read_node(node)?)).flatten() {
             Some(words) => node.kind = Kind::Text(words),
             None => children_mut(node).for_each(shorten_durations),

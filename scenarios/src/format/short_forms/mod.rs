@@ -15,6 +15,7 @@ mod entry_points;
 mod fault_lines;
 mod listing;
 mod node_count;
+pub(crate) mod other_names;
 mod ranges;
 mod reading;
 mod services;

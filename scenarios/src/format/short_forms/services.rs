@@ -12,9 +12,6 @@ use crate::syntax::{Document, Kind, Name, Node, ParseError, path_text};
 /// The fields that stand for steps, in the order of those steps, each with its step.
 pub(super) const STEPS: [(&str, &str); 3] = [("work", "Work"), ("calls", "Call"), ("errors", "Fail")];
 
-/// The words that a service, the users or a call may have as a field.
-pub(super) const OF_CALLS: [Word; 2] = [Word::Retries, Word::Timeout];
-
 /// Replaces the short forms in a model's tree, but for the words of a whole service or the users.
 pub(super) fn expand(document: &mut Document) -> Result<(), ParseError> {
     let Some(mut model) = document.root().field("model").filter(|model| is_short(model)).cloned() else {
@@ -32,14 +29,16 @@ pub(super) fn expand(document: &mut Document) -> Result<(), ParseError> {
             expand_service(document, service, calls).map_err(|wrong| wrong.within(key).within("services"))?;
         }
     }
-    let root = document.root_mut();
-    root.set("model", model);
-    for mut call in edges::calls(root) {
-        for word in OF_CALLS {
-            let Some(value) = root.entry(&call.path).and_then(|node| node.take(word.name())) else {
+    document.root_mut().set("model", model);
+    for mut call in edges::calls(document.root()) {
+        for word in Word::OF_CALLS {
+            let Some(value) = document.root_mut().entry(&call.path).and_then(|node| node.take(word.name()))
+            else {
                 continue;
             };
             let locate = |wrong: ParseError| wrong.within(word.name()).within(path_text(&call.path));
+            let value = document.shaped(value, word.shape()).map_err(locate)?;
+            let root = document.root_mut();
             common::of_call(&call, word, &value)
                 .map_err(locate)?
                 .into_iter()
@@ -54,7 +53,7 @@ pub(super) fn expand(document: &mut Document) -> Result<(), ParseError> {
 pub(super) fn take_words(root: &mut Node) -> Vec<(Name, Node)> {
     let mut words = Vec::new();
     let mut take = |owner: &str, node: &mut Node| {
-        for word in OF_CALLS {
+        for word in Word::OF_CALLS {
             let name = |value: &Node| Name { text: format!("{owner}.{}", word.name()), span: value.span };
             words.extend(node.take(word.name()).map(|value| (name(&value), value)));
         }
@@ -72,7 +71,8 @@ pub(super) fn take_words(root: &mut Node) -> Vec<(Name, Node)> {
 
 /// Returns whether a model's tree may have a short form, so that a long one need not be copied.
 fn is_short(node: &Node) -> bool {
-    let is_own = |name: &str| ["work", "calls", "errors", "replicas", "timeout", "retries"].contains(&name);
+    let is_own =
+        |name: &str| ["work", "calls", "errors", "queue"].contains(&name) || Word::of(name).is_some();
     matches!(&node.kind, Kind::Record(_, fields) if fields.iter().any(|(name, _)| is_own(&name.text)))
         || crate::syntax::write::children(node).any(is_short)
 }
@@ -85,6 +85,12 @@ fn expand_service(document: &Document, service: &mut Node, calls: Shape) -> Resu
             );
         }
         service.set("instances", replicas);
+    }
+    if matches!(service.field("queue"), Some(Node { kind: Kind::Number(_), .. }))
+        && service.field("queue_capacity").is_none()
+    {
+        let capacity = service.take("queue").expect("it was there");
+        service.set("queue_capacity", capacity);
     }
     let mut steps = Vec::new();
     for ((field, step), shape) in STEPS.into_iter().zip([Distribution::SHAPE, calls, Ratio::SHAPE]) {

@@ -17,7 +17,7 @@ use crate::syntax::{Kind, Name, Node, letters, lowercase_words, read_node, steps
 
 /// Returns the shape of a key at the top of a file.
 pub(crate) fn shape_of_key(model: &str, key: &str) -> Shape {
-    let word = || Word::of(key).map(|(_, word)| word.shape());
+    let word = || Word::of(key).filter(|(_, word)| word.is_common()).map(|(_, word)| word.shape());
     let field = FILE_SHAPE.member(key).map(|field| field.shape);
     field.or_else(word).or_else(|| Some(home_of(model, key)?.1)).unwrap_or(Shape::NOTHING)
 }
@@ -138,7 +138,8 @@ fn lift(root: &mut Node) {
         "cluster.nodes" => counts_nodes,
         "run.duration" => true,
         _ => {
-            let is_taken = FILE_SHAPE.member(field).is_some() || Word::of(field).is_some();
+            let is_taken = FILE_SHAPE.member(field).is_some()
+                || Word::of(field).is_some_and(|(_, word)| word.is_common());
             !is_taken && home_of(&model, field).is_some_and(|(home, _)| home == path)
         }
     };

@@ -3,7 +3,7 @@
 use sim_core::types::describe::Shape;
 
 use super::common::{self, Change, Word};
-use super::services;
+use super::{other_names, services};
 use crate::format::library;
 use crate::format::schema::load::has_entry_points;
 use crate::format::schema::{DEFAULT_NETWORK, FILE_SHAPE, registry};
@@ -65,19 +65,23 @@ fn take_fields(root: &mut Node, is_meant: impl Fn(&str, &Node) -> bool) -> Vec<(
 /// clients stay, in a form that needs no shape.
 pub(super) fn lift(document: &mut Document) -> Result<(), ParseError> {
     imply_model(document.root_mut())?;
+    open_clients(document)?;
     let model = model_name(document.root());
     let mut keys = take_fields(document.root_mut(), |name, _| FILE_SHAPE.member(name).is_none());
     // A topology replaces the default link, and a key such as `web.retries` needs its service.
     keys.sort_by_key(|(name, _)| (name.text.contains('.'), name.text != "topology"));
-    for (mut name, value) in keys {
-        if home_of(&model, &name.text).is_none()
-            && let Some(word) = Word::for_synonym(&name.text)
-        {
-            name.text = word;
+    for (mut name, mut value) in keys {
+        let own = shape_at(&format!("model.{model}"));
+        let is_known = Word::of(&name.text).is_some();
+        let meaning = other_names::meaning(own, &name.text, value.scalar().unwrap_or_default());
+        if let Some(meaning) = meaning.filter(|_| !is_known) {
+            meaning
+                .choice(value.scalar().unwrap_or_default())
+                .into_iter()
+                .for_each(|choice| value.kind = Kind::Word(choice.into()));
+            name.text = meaning.name;
         }
-        if document.root().field(&name.text).is_some() {
-            return Err(ParseError::new(format!("`{}` is given twice; keep one", name.text)).at(name.span));
-        }
+        refuse_repeated(document.root(), &name)?;
         let locate = |wrong: ParseError| wrong.within(&name.text);
         let (path, shape) = place_of(document.root(), &model, &name.text);
         let value = document.shaped(value, shape).map_err(locate)?;
@@ -89,8 +93,49 @@ pub(super) fn lift(document: &mut Document) -> Result<(), ParseError> {
     services::expand(document)
 }
 
+/// Reads `clients: {count: 4, timeout: 1s}`, whose keys mean what they mean at the top, or else are one whole group.
+fn open_clients(document: &mut Document) -> Result<(), ParseError> {
+    let is_one = |clients: &Node| matches!(clients.kind, Kind::Map(_) | Kind::Record(None, _));
+    let Some((name, clients)) =
+        take_fields(document.root_mut(), |name, value| name == "clients" && is_one(value)).pop()
+    else {
+        return Ok(());
+    };
+    let fields = match &clients.kind {
+        _ if clients.field("workload").is_some() && clients.field("load").is_some() => {
+            let list = Node { span: clients.span, kind: Kind::List(vec![clients]) };
+            vec![(name, document.shaped(list, shape_at("clients")).map_err(|wrong| wrong.within("clients"))?)]
+        }
+        Kind::Record(_, fields) => fields.clone(),
+        Kind::Map(entries) => {
+            let name = |key: &Node| Name { text: key.scalar().unwrap_or_default().into(), span: key.span };
+            entries.iter().map(|(key, value)| (name(key), value.clone())).collect()
+        }
+        _ => Vec::new(),
+    };
+    for (name, value) in fields {
+        let name = if name.text == "count" { Name { text: "clients".into(), ..name } } else { name };
+        refuse_repeated(document.root(), &name)?;
+        push(document.root_mut(), name, value);
+    }
+    Ok(())
+}
+
+fn refuse_repeated(root: &Node, name: &Name) -> Result<(), ParseError> {
+    let repeated = || ParseError::new(format!("`{}` is given twice; keep one", name.text)).at(name.span);
+    root.field(&name.text).map_or(Ok(()), |_| Err(repeated()))
+}
+
 /// Returns the path to which a key moves, if it does, and the shape of its value.
 fn place_of(root: &Node, model: &str, key: &str) -> (Option<Vec<Step>>, Shape) {
+    let (own, last) = (shape_at(&format!("model.{model}")), key.rsplit('.').next().unwrap_or(key));
+    let is_new = Word::of(key).is_none() && home_of(model, key).is_none();
+    if let Some(path) =
+        other_names::field_path(own, last).filter(|path| is_new && (key == last || key == path))
+    {
+        let shape = shape_at(&format!("model.{model}.{}", path.replace("[0]", "")));
+        return (Some(steps_of(&format!("model.{model}.{path}"))), shape);
+    }
     if let Some((part, field)) = key.rsplit_once('.') {
         let above = if part == "users" { vec!["model", "users"] } else { vec!["model", "services", part] };
         let steps = |names: &[&str]| Vec::from_iter(names.iter().map(|name| Step::Name(name.to_string())));
@@ -103,7 +148,7 @@ fn place_of(root: &Node, model: &str, key: &str) -> (Option<Vec<Step>>, Shape) {
         return (exists.then(|| steps(&[&above[..], &[field]].concat())), shape);
     }
     match (Word::of(key), home_of(model, key)) {
-        (Some((_, word)), _) => (None, word.shape()),
+        (Some((_, word)), home) if word.is_common() || home.is_none() => (None, word.shape()),
         (_, Some((path, shape))) => ((!path.starts_with("clients")).then(|| steps_of(&path)), shape),
         _ => (None, Shape::NOTHING),
     }
@@ -137,6 +182,20 @@ fn put(root: &mut Node, path: &[Step], value: Node) -> Result<(), ParseError> {
     if path_text(path).starts_with("network.") && path != steps_of("network.topology") {
         root.field_or("network", DEFAULT_NETWORK);
     }
+    // A key of a list's item needs that item.
+    if let Some(end) = path.iter().position(|step| matches!(step, Step::Index(_))) {
+        match root.at(&path[..end]).map_or(0, |list| list.items().len()) {
+            0 => Change { path: path[..end].to_vec(), value: Node::built("[()]", value.span) }.apply(root),
+            1 => {}
+            _ => {
+                return Err(ParseError::new(format!(
+                    "`{}` has several items; set it in one",
+                    path_text(&path[..end])
+                ))
+                .at(value.span));
+            }
+        }
+    }
     Change { path: path.to_vec(), value }.apply(root);
     Ok(())
 }
@@ -162,7 +221,7 @@ impl Settings {
     pub(super) fn take(root: &mut Node) -> Result<Settings, ParseError> {
         let model = model_name(root);
         let is_word = |name: &str, value: &Node| {
-            matches!(Word::of(name), Some(("", _)))
+            matches!(Word::of(name), Some(("", word)) if word.is_common() || home_of(&model, name).is_none())
                 && (FILE_SHAPE.member(name).is_none() || value.scalar().is_some())
         };
         let mut words = take_fields(root, is_word);
@@ -173,7 +232,7 @@ impl Settings {
         let of_clients =
             take_fields(root, |name, _| FILE_SHAPE.member(name).is_none() && home_of(&model, name).is_some());
         let is_of_clients = |(name, _): &&(Name, Node)| {
-            matches!(Word::of(&name.text), Some(("", Word::Clients | Word::Load)))
+            matches!(Word::of(&name.text), Some(("", Word::Clients | Word::Load | Word::ReadShare)))
         };
         if let Some((_, value)) = words.iter().find(is_of_clients).or(of_clients.first()) {
             common::add_default_clients(root, value)?;
@@ -217,7 +276,7 @@ impl Settings {
 
 fn set_word(root: &mut Node, name: &Name, value: &Node) -> Result<(), ParseError> {
     let (scope, word) = Word::of(&name.text).expect("only such keys were taken");
-    let no_part = || ParseError::new(format!("`{scope}` makes and gets no calls here")).at(name.span);
+    let no_part = || ParseError::new(format!("no part of this scenario has `{}`", name.text)).at(name.span);
     for change in common::changes(root, scope, word, value)?.ok_or_else(no_part)? {
         if scope.is_empty() && matches!(word, Word::Nodes | Word::Replicas | Word::Duration) {
             refuse_twice(root, &change.path, value)?;

@@ -18,7 +18,13 @@ pub(super) fn document(mut root: Node, shape: Shape) -> Read<Node> {
     };
     let is_annotation = |key: &str| matches!(key, "$schema" | "$comment") || key.starts_with("x-");
     entries.retain(|(key, _)| !key.scalar().is_some_and(is_annotation));
-    value(root, shape)
+    // The short form of one group of clients is a mapping, which has its own reader.
+    let is_short =
+        |(key, own): &mut (Node, Node)| key.scalar() == Some("clients") && matches!(own.kind, Kind::Map(_));
+    let short = entries.extract_if(.., is_short).next();
+    let mut root = value(root, shape)?;
+    short.into_iter().for_each(|(key, clients)| root.set(&name(&key).text, clients));
+    Ok(root)
 }
 
 /// Reads a value. One of the unknown shape `Shape::NOTHING` stays as it is.
@@ -255,6 +261,8 @@ fn choice(node: Node, shape: Shape) -> Read<Kind> {
         (Kind::Map(mut entries), _) if entries.len() == 1 => entries.remove(0),
         (Kind::Map(entries), _) if entries.len() > 1 => return Err(several_names(&entries, shape)),
         _ if is_null(&node) || node.scalar().is_none() => return Err(no_name(&node, shape)),
+        // A number may be a short form, such as the size of a quorum.
+        (Kind::Number(text), None) if shape.member(&text).is_none() => return Ok(node.kind),
         (_, Some(fixed @ Shape::Plain(..))) if is_amount => return Ok(value(node, fixed)?.kind),
         _ => (node.clone(), Node { kind: Kind::Word(String::new()), ..node }),
     };
@@ -262,7 +270,7 @@ fn choice(node: Node, shape: Shape) -> Read<Kind> {
     let tag = name(&key);
     let Some(variant) = variant(shape, &tag.text) else {
         // A short form may be several words, such as `exponential 50ms`.
-        let is_phrase = is_null(&content) && tag.text.contains([' ', '<', '>']);
+        let is_phrase = is_null(&content) && tag.text.contains([' ', '<', '>', '=']);
         return Ok(if is_phrase { Kind::Text(tag.text) } else { Kind::Word(tag.text) });
     };
     content_of(tag, content, variant.shape).map_err(|problem| problem.within(variant.name))

@@ -6,7 +6,10 @@ use checks::metric::failure_rate::FailureRate;
 use scenarios::campaigns::Candidate;
 use scenarios::campaigns::seeds::SeedShard;
 use scenarios::format::error::ScenarioError;
+use scenarios::format::library;
 use scenarios::resolve::load;
+use sim_core::Load;
+use sim_core::clients::ClientConfig;
 
 use super::Request;
 use crate::compare::dominance::MARGIN;
@@ -54,12 +57,47 @@ fn resolve_names(
     Ok((settings, resolver.typed))
 }
 
+/// Gives the healthy scenarios of several models the same clients, load and length, unless the request sets those.
+fn equalize_work(request: &mut Request, on_completion: &dyn Fn(Completion<'_>)) {
+    let healthy = |name: &String| {
+        let loaded = load(name, &[]).ok().filter(|loaded| !loaded.scenario.clients.is_empty())?;
+        (library::healthy(loaded.scenario.model.name()) == Some(&loaded.name)).then_some(loaded.scenario)
+    };
+    let Some(all) =
+        request.scenarios.iter().map(healthy).collect::<Option<Vec<_>>>().filter(|all| all.len() > 1)
+    else {
+        return;
+    };
+    let rate = |group: &ClientConfig| {
+        if let Load::Open { rate, .. } = group.load { rate.get() * f64::from(group.count) } else { 10.0 }
+    };
+    let load = all.iter().map(|own| own.clients.iter().map(rate).sum::<f64>()).fold(f64::INFINITY, f64::min);
+    let clients =
+        all.iter().map(|own| own.clients.iter().map(|group| group.count).sum::<u32>()).max().unwrap_or(1);
+    let duration = all.iter().map(|own| own.run.duration).max().unwrap_or_default();
+    let lines = [
+        format!("clients={clients}"),
+        format!("load={load}/s"),
+        format!("duration={duration}"),
+        "run.quiet_period=0".into(),
+    ];
+    let is_stated = |line: &String| {
+        let name = line.split('=').next();
+        request.overrides.iter().any(|own| own.split('=').next() == name)
+            || request.vary.iter().any(|own| Some(&*own.path) == name)
+    };
+    let lines: Vec<String> = lines.into_iter().filter(|line| !is_stated(line)).collect();
+    on_completion(Completion::SameWork { overrides: &lines });
+    request.overrides.splice(..0, lines);
+}
+
 /// Builds the plan, with defaults from the comparison file.
 pub(super) fn plan(
     request: &mut Request,
     on_completion: &dyn Fn(Completion<'_>),
 ) -> Result<Plan, ScenarioError> {
     let (mut sources, settings) = sources(&request.scenarios)?;
+    equalize_work(request, on_completion);
     let (settings, typed_names) = resolve_names(request, (&sources, settings), on_completion)?;
     for source in &mut sources {
         add_checks(request, source, on_completion);

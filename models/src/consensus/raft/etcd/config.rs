@@ -40,9 +40,11 @@ const BACKEND_BATCH_INTERVAL: SimDuration = SimDuration::ms(100);
 #[serde(deny_unknown_fields, default)]
 pub struct Etcd {
     /// `heartbeat-interval`: length of a tick, in milliseconds. A leader sends heartbeats at each tick. Default: 100.
+    #[describe(milliseconds)]
     pub heartbeat_interval: u32,
     /// `election-timeout`: time without a leader before an election, in milliseconds, rounded down to n ticks. Each
     /// member draws a timeout of n to 2n − 1 ticks in each term. Default: 1000.
+    #[describe(milliseconds)]
     pub election_timeout: u32,
     /// `pre-vote`: whether a member checks that it can win before it starts a new term. Without it, a member that
     /// returns from a partition deposes the leader. Default: false.

@@ -42,6 +42,7 @@ pub struct ZooKeeper {
     /// `tickTime`: length of a tick, in milliseconds. The leader pings twice a tick, and checks its quorum once a tick.
     /// Default: 2000.
     #[serde(rename = "tickTime")]
+    #[describe(milliseconds)]
     pub tick_time: u32,
     /// `initLimit`: time for a follower to connect and synchronise, and for each step of a new leader, in ticks.
     /// Default: 10.
@@ -54,18 +55,22 @@ pub struct ZooKeeper {
     /// `finalizeWait`: time that a server waits for a better candidate once a majority agrees, in milliseconds. It is a
     /// constant in ZooKeeper. Default: 200.
     #[serde(rename = "finalizeWait")]
+    #[describe(milliseconds)]
     pub finalize_wait: u32,
     /// `fastleader.minNotificationInterval`: silence after which a looking server first repeats its vote, in
     /// milliseconds. The interval doubles each time. Default: 200.
     #[serde(rename = "fastleader_minNotificationInterval")]
+    #[describe(milliseconds)]
     pub min_notification_interval: u32,
     /// `fastleader.maxNotificationInterval`: longest interval between a looking server's votes, in milliseconds.
     /// Default: 60000.
     #[serde(rename = "fastleader_maxNotificationInterval")]
+    #[describe(milliseconds)]
     pub max_notification_interval: u32,
     /// `leaderConnectDelayDuringRetryMs`: wait between a follower's five attempts to connect to a new leader, in
     /// milliseconds. Default: 100.
     #[serde(rename = "leaderConnectDelayDuringRetryMs")]
+    #[describe(milliseconds)]
     pub connect_delay: u32,
     /// Handling of reads. `Sync` stands for clients that call `sync` before each read. Default: `Local`.
     pub reads: Reads,

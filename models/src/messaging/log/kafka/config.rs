@@ -67,6 +67,7 @@ pub struct Kafka {
     /// `auto.leader.rebalance.enable`: whether leadership returns to each partition's first replica. Default: true.
     pub auto_leader_rebalance_enable: bool,
     /// `leader.imbalance.check.interval.seconds`: interval of that return, in seconds. Default: 300.
+    #[describe(seconds)]
     pub leader_imbalance_check_interval_seconds: u32,
     /// `flush.messages`: with 1, brokers sync each batch before it counts. No other number is modeled. Default: none,
     /// so a power loss takes up to 5 s of a broker's log.

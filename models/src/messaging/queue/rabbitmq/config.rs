@@ -50,23 +50,29 @@ pub struct RabbitMq {
     /// Default: none.
     pub delivery_limit: Option<u32>,
     /// `net_ticktime`, in seconds: a broker considers a silent broker down after 1 to 1.25 times this time. Default: 60.
+    #[describe(seconds)]
     pub net_ticktime: u32,
     /// `aten.poll_interval`, in milliseconds: interval at which the failure detector of quorum queues looks for silent
     /// brokers. A follower then waits for another interval before it starts an election. Default: 5000.
+    #[describe(milliseconds)]
     pub aten_poll_interval: u32,
     /// `heartbeat`, in seconds: a broker closes a silent client's connection after 2 to 3 times this time. 0: never.
     /// Default: 60.
+    #[describe(seconds)]
     pub heartbeat: u32,
     /// `consumer_timeout`, in milliseconds: a broker closes a channel that leaves a delivery unacknowledged for longer.
     /// Default: 1800000.
+    #[describe(milliseconds)]
     pub consumer_timeout: u32,
     /// `channel_tick_interval`, in milliseconds: interval at which a channel checks `consumer_timeout`. Default: 60000.
+    #[describe(milliseconds)]
     pub channel_tick_interval: u32,
     /// The client library of publishers and workers. Default: `Java`.
     pub library: ClientLibrary,
     /// `networkRecoveryInterval`, in milliseconds: time before a client reconnects, and between its rounds over the
     /// brokers. With pika, the application's own delay. Default: 5000.
     #[serde(rename = "networkRecoveryInterval")]
+    #[describe(milliseconds)]
     pub network_recovery_interval: u32,
     /// Number of publishers, each with one connection. Default: 1.
     #[describe(size)]

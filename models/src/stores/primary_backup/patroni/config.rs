@@ -33,11 +33,14 @@ use sim_core::{Bytes, ConfigError, Describe, SimDuration};
 #[serde(deny_unknown_fields, default)]
 pub struct Patroni {
     /// `ttl`: time to live of the leader key and of the member keys, in seconds. Default: 30.
+    #[describe(seconds)]
     pub ttl: u32,
     /// `loop_wait`: interval of Patroni's loop, which refreshes the keys, in seconds. Default: 10.
+    #[describe(seconds)]
     pub loop_wait: u32,
     /// `retry_timeout`: time for which Patroni retries a DCS request, in seconds. A primary demotes itself when the
     /// request has failed, which can take twice as long. Default: 10.
+    #[describe(seconds)]
     pub retry_timeout: u32,
     /// `maximum_lag_on_failover`: WAL that a new primary may lack, in bytes, relative to the position that the old
     /// primary last stored in the DCS. Default: 1048576.

@@ -1,11 +1,15 @@
-//! `timeout` and `retries` in a service graph, where they are policies of calls.
+//! The words of a service graph that are policies of calls, such as `timeout` and `retries`.
+
+use std::ops::Range;
 
 use super::super::edges::{self, Call};
 use super::{Change, Word, attempts_of};
-use crate::syntax::{Kind, Node, ParseError, Step};
+use crate::syntax::{Kind, Node, ParseError, SourceSpan, Step, read_at, steps_of};
 
 /// The policies that retry, each with its field for the number of attempts.
 const RETRYING: [(&str, &str); 2] = [("Retry", "attempts"), ("GrpcRetry", "maxAttempts")];
+
+const BREAKER: &str = r#"Breaker(opens_when: Consecutive(5), open_for: "5s", probes: 1)"#;
 
 /// Changes the calls of `scope` that have the policy. If none has it, all of them get it.
 pub(super) fn changes(
@@ -41,57 +45,75 @@ fn policies(call: &Node) -> &[Node] {
     call.field("policies").map_or(&[], Node::items)
 }
 
-fn retries(layer: &Node) -> bool {
-    matches!(layer.name(), Some("Retry" | "GrpcRetry" | "RetryBy"))
-}
-
-/// Returns the index of the call's retry, or of the timeout of each attempt.
+/// Returns the index of the policy that a word sets. A timeout must be that of each attempt.
 fn position(call: &Node, word: Word) -> Option<usize> {
     let layers = policies(call);
-    let retry = layers.iter().rposition(retries);
-    let timeout = layers.iter().rposition(|layer| layer.name() == Some("Timeout"));
-    if word == Word::Retries { retry } else { timeout.filter(|_| timeout > retry) }
+    let last = |names: &[&str]| {
+        layers.iter().rposition(|layer| layer.name().is_some_and(|name| names.contains(&name)))
+    };
+    let retry = last(&["Retry", "GrpcRetry", "RetryBy"]);
+    match word {
+        Word::Retries => retry,
+        Word::Backoff => last(&["Retry"]),
+        Word::CircuitBreaker => last(&["Breaker", "Resilience4j"]),
+        _ => last(&["Timeout"]).filter(|timeout| Some(*timeout) > retry),
+    }
 }
 
-/// Sets the timeout or the retries of one call, and adds the policy if the call lacks it.
+/// Sets a word of one call, and adds its policy if the call lacks it.
 pub(in super::super) fn of_call(call: &Call, word: Word, value: &Node) -> Result<Vec<Change>, ParseError> {
-    let layers = policies(&call.node);
-    let below = |steps: &[Step]| [&call.path[..], steps].concat();
-    let name = |name: &str| Step::Name(name.into());
-    let value = if word == Word::Retries { attempts_of(value)? } else { value.clone() };
-    if let Some(index) = position(&call.node, word) {
-        let layer = layers[index].name().unwrap_or_default();
-        let field = RETRYING.iter().find(|(own, _)| *own == layer).map(|(_, field)| name(field));
-        if word == Word::Retries && field.is_none() {
-            let message =
-                format!("a policy of your own decides the retries of {}->{}", call.from[0], call.to[0]);
-            return Err(ParseError::new(message).at(value.span));
+    let (layers, span) = (policies(&call.node), value.span);
+    let refuse = |what: &str| {
+        Err(ParseError::new(format!("the call {}->{} {what}", call.from[0], call.to[0])).at(span))
+    };
+    let set = |index: usize, field: &[&str], value: Node| {
+        let names =
+            layers[index].name().into_iter().chain(field.iter().copied()).map(|name| Step::Name(name.into()));
+        let steps = [Step::Name("policies".into()), Step::Index(index)].into_iter().chain(names);
+        Ok(vec![Change { path: call.path.iter().cloned().chain(steps).collect(), value }])
+    };
+    let inner = position(&call.node, Word::Timeout).unwrap_or(layers.len());
+    match (word, position(&call.node, word)) {
+        (Word::Retries, Some(index)) => {
+            match RETRYING.iter().find(|(own, _)| layers[index].name() == Some(own)) {
+                Some((_, field)) => set(index, &[field], attempts_of(value)?),
+                None => refuse("has a policy of your own, which decides its retries"),
+            }
         }
-        let steps =
-            Vec::from_iter([name("policies"), Step::Index(index), name(layer)].into_iter().chain(field));
-        return Ok(vec![Change { path: below(&steps), value }]);
+        (Word::Retries, None) => {
+            let mut retry = Node::built("Retry()", span);
+            retry.set("attempts", attempts_of(value)?);
+            let index = position(&call.node, Word::CircuitBreaker).unwrap_or(inner).min(inner);
+            Ok(spliced(call, index..index, Some(retry), span))
+        }
+        (Word::Backoff, Some(index)) => set(index, &["backoff"], value.clone()),
+        (Word::Backoff, None) => refuse("has no `retries`, so it has no backoff"),
+        (Word::CircuitBreaker, found) => Ok(match (read_at(value)?, found) {
+            (true, None) => spliced(call, inner..inner, Some(Node::built(BREAKER, span)), span),
+            (false, Some(index)) => spliced(call, index..index + 1, None, span),
+            _ => spliced(call, 0..0, None, span),
+        }),
+        (_, Some(index)) => set(index, &[], value.clone()),
+        (_, None) => {
+            Ok(spliced(call, layers.len()..layers.len(), Some(Node::variant("Timeout", value.clone())), span))
+        }
     }
-    let span = value.span;
-    let (index, layer) = if word == Word::Retries {
-        let mut retry = Node::built("Retry()", span);
-        retry.set("attempts", value);
-        (position(&call.node, Word::Timeout).unwrap_or(layers.len()), retry)
-    } else {
-        (layers.len(), Node::variant("Timeout", value))
+}
+
+/// Replaces some of a call's policies by another.
+fn spliced(call: &Call, range: Range<usize>, layer: Option<Node>, span: SourceSpan) -> Vec<Change> {
+    let change = |field: &str, items: &[Node], item: Option<Node>| {
+        let mut items = items.to_vec();
+        items.splice(range.clone(), item);
+        Change {
+            path: [&call.path[..], &steps_of(field)].concat(),
+            value: Node { span, kind: Kind::List(items) },
+        }
     };
-    let inserted = |items: &[Node], item| Node {
-        span,
-        kind: Kind::List([&items[..index], &[item], &items[index..]].concat()),
-    };
-    let mut found = vec![Change { path: below(&[name("policies")]), value: inserted(layers, layer) }];
     // The names under which calls share their policies go by position.
     let shared =
         call.node.field("shared").and_then(|shared| shared.field("policies")).map_or(&[][..], Node::items);
-    if index < shared.len() {
-        found.push(Change {
-            path: below(&[name("shared"), name("policies")]),
-            value: inserted(shared, Node::text("", span)),
-        });
-    }
-    Ok(found)
+    let names = (range.start < shared.len())
+        .then(|| change("shared.policies", shared, layer.as_ref().map(|_| Node::text("", span))));
+    [change("policies", policies(&call.node), layer)].into_iter().chain(names).collect()
 }

@@ -5,13 +5,14 @@ mod dependents;
 mod senders;
 
 use models::interface::CommonSetting;
+use sim_core::policy::backoff::Backoff;
 use sim_core::types::describe::Shape;
 use sim_core::{Describe as _, Distribution, Rate, Ratio, SimDuration};
 
 use crate::format::schema::load::has_entry_points;
 use crate::format::schema::registry::{self, Entry};
 use crate::syntax::write::on_one_line;
-use crate::syntax::{Kind, Node, ParseError, Step, path_text, read_at, steps_of};
+use crate::syntax::{Kind, Node, ParseError, Step, letters, path_text, read_at, steps_of};
 pub(super) use calls::of_call;
 pub(crate) use dependents::followers;
 pub(super) use senders::add_default_clients;
@@ -29,6 +30,9 @@ pub enum Word {
     Duration,
     Timeout,
     Retries,
+    ReadShare,
+    Backoff,
+    CircuitBreaker,
 }
 
 /// A value for a full path.
@@ -61,23 +65,46 @@ impl Word {
         (Word::Retries, "retries", "Number of attempts after the first."),
     ];
 
+    /// Words that only some scenarios have. A field with the same name wins.
+    pub const MORE: [(Word, &'static str, &'static str); 3] = [
+        (Word::ReadShare, "read_share", "Share of the clients' operations that are reads."),
+        (Word::Backoff, "backoff", "Wait before a retry of a call."),
+        (
+            Word::CircuitBreaker,
+            "circuit_breaker",
+            "Whether five failures in a row stop a call's attempts for 5 s.",
+        ),
+    ];
+
+    /// The words that a call, a service or the users may have as a field.
+    pub const OF_CALLS: [Word; 4] = [Word::Retries, Word::Timeout, Word::Backoff, Word::CircuitBreaker];
+
+    fn entry(self) -> (Word, &'static str, &'static str) {
+        Word::ALL.into_iter().chain(Word::MORE).nth(self as usize).expect("each word has an entry")
+    }
+
+    #[must_use]
+    pub fn about(self) -> &'static str {
+        self.entry().2
+    }
+
+    /// Returns whether the word is one of [`Word::ALL`].
+    pub(crate) fn is_common(self) -> bool {
+        (self as usize) < Word::ALL.len()
+    }
+
     /// Splits a name such as `cart.retries` into the part that it is narrowed to, which may be empty, and the word.
     #[must_use]
     pub fn of(name: &str) -> Option<(&str, Word)> {
         let (scope, last) = name.rsplit_once('.').unwrap_or(("", name));
-        let (word, ..) = Word::ALL.iter().find(|(_, own, _)| own.eq_ignore_ascii_case(last))?;
+        let (word, ..) =
+            Word::ALL.iter().chain(&Word::MORE).find(|(_, own, _)| letters(own) == letters(last))?;
         Some((scope, *word))
-    }
-
-    /// Replaces the glossary's other name for a word, as in `web.max_retries`.
-    pub(crate) fn for_synonym(name: &str) -> Option<String> {
-        let start = name.rfind('.').map_or(0, |dot| dot + 1);
-        Some(format!("{}{}", &name[..start], crate::synonyms::SETTINGS.meaning_of(&name[start..])?))
     }
 
     #[must_use]
     pub fn name(self) -> &'static str {
-        Word::ALL[self as usize].1
+        self.entry().1
     }
 
     /// Returns the shape of the word's value.
@@ -87,7 +114,9 @@ impl Word {
             Word::Nodes | Word::Replicas | Word::Clients | Word::Retries => u32::SHAPE,
             Word::Load => Rate::SHAPE,
             Word::Latency => Distribution::SHAPE,
-            Word::Loss => Ratio::SHAPE,
+            Word::Loss | Word::ReadShare => Ratio::SHAPE,
+            Word::Backoff => Backoff::SHAPE,
+            Word::CircuitBreaker => bool::SHAPE,
             Word::ClockSkew | Word::Duration | Word::Timeout => SimDuration::SHAPE,
         }
     }
@@ -128,13 +157,15 @@ pub(crate) fn changes(
     let is_graph = has_entry_points(model.name);
     let is_amount = matches!(value.kind, Kind::Number(_) | Kind::Quantity(_) | Kind::Text(_));
     let found = match word {
-        Word::Timeout | Word::Retries if is_graph => calls::changes(root, scope, word, value)?,
+        _ if is_graph && Word::OF_CALLS.contains(&word) => calls::changes(root, scope, word, value)?,
         Word::Nodes | Word::Replicas if is_graph => instances(root, scope, value),
         Word::Timeout | Word::Retries if scope.starts_with("clients") => {
             senders::attempts(root, scope, word, value)?
         }
         _ if !scope.is_empty() => None,
         Word::Clients | Word::Load if !is_amount => None,
+        Word::Backoff | Word::CircuitBreaker => None,
+        Word::ReadShare => Some(senders::read_share(root, value)?),
         Word::Clients => Some(senders::count(root, value)?),
         Word::Load => Some(senders::load(root, value)?),
         Word::Nodes => Some(vec![Change::new(&nodes_path(model), value)]),

@@ -1,6 +1,7 @@
 //! The common settings of clients, whether a scenario lists them in `clients` or by entry point in `load`.
 
-use sim_core::{Load, Rate, SimDuration};
+use sim_core::clients::workload::OperationKind;
+use sim_core::{Load, Rate, Ratio, SimDuration};
 
 use super::super::{edges, traffic};
 use super::{Change, Word, attempts_of, of_call};
@@ -69,8 +70,10 @@ fn senders(root: &Node) -> Vec<Sender<'_>> {
 /// The error for a word about clients in a scenario that has none.
 pub(super) fn none(root: &Node, word: Word, value: &Node) -> ParseError {
     let model = root.field("model").and_then(Node::name).unwrap_or_default();
-    ParseError::new(format!("this scenario of {model} has no clients, so it has no `{}`", word.name()))
-        .at(value.span)
+    let problem =
+        ParseError::new(format!("this scenario of {model} has no clients, so it has no `{}`", word.name()));
+    let problem = problem.at(value.span);
+    if word == Word::Clients { problem.correcting(word.name(), Word::Nodes.name()) } else { problem }
 }
 
 /// Gives a file without clients those of its model's healthy scenario, or a graph the traffic of its only entry point.
@@ -181,6 +184,29 @@ pub(super) fn load(root: &Node, value: &Node) -> Result<Vec<Change>, ParseError>
         .zip(rates)
         .map(|(sender, rate)| sender.with_rate((rate * scale).min(f64::MAX), value))
         .collect())
+}
+
+/// Gives the reads this share of each group's operations. The other kinds keep their proportion.
+pub(super) fn read_share(root: &Node, value: &Node) -> Result<Vec<Change>, ParseError> {
+    let share = read_at::<Ratio>(value)?.get();
+    let change = |sender: Sender<'_>| {
+        let mut kinds: Vec<(OperationKind, f64)> =
+            read_node(sender.node.field("workload")?.field("operations")?)?;
+        let reads = kinds.extract_if(.., |(kind, _)| *kind == OperationKind::Read).count();
+        let others: f64 = kinds.iter().map(|(_, weight)| weight).sum();
+        kinds
+            .iter_mut()
+            .for_each(|(_, weight)| *weight = ((1.0 - share) * *weight / others * 1e9).round() / 1e9);
+        kinds.insert(0, (OperationKind::Read, share));
+        kinds.retain(|(_, weight)| *weight > 0.0);
+        let path = format!("{}.workload.operations", sender.path);
+        (reads > 0 && others > 0.0).then(|| Change::new(&path, &Node::of(&kinds, value.span)))
+    };
+    let found: Vec<Change> = senders(root).into_iter().filter_map(change).collect();
+    let refuse = || {
+        ParseError::new("no group of clients both reads and writes here; set its `operations`").at(value.span)
+    };
+    Some(found).filter(|found| !found.is_empty()).ok_or_else(refuse)
 }
 
 /// Sets the timeout or the retries of the listed clients in `scope`: `clients`, or one group such as `clients[0]`.

@@ -12,6 +12,8 @@ use crate::syntax::{Kind, Node, read_node};
 #[derive(Default)]
 pub(super) struct Cast {
     pub(super) names: Names,
+    /// The number of nodes. A large cluster has no `names`.
+    pub(super) size: u32,
     /// Each word for a role, with the role's class.
     pub(super) roles: Vec<(&'static str, RoleClass)>,
     /// The word for the nodes of the first group, such as `brokers`.
@@ -55,6 +57,7 @@ impl Cast {
         let third = SimDuration::ms(scenario.run.duration.0 / 3 / SimDuration::ms(1).0);
         Cast {
             names: if is_complete { names() } else { Names::default() },
+            size: machines.nodes,
             roles: words.into_iter().map(|(word, role)| (word, terminology.class_of(role))).collect(),
             main_nodes: registry::models().find(scenario.model.name()).and_then(main_nodes),
             knows_roles: vocabulary.is_some() || capabilities.roles.is_some(),

@@ -131,7 +131,7 @@ pub(super) fn find(words: &[&str]) -> Option<(&'static str, &'static str, usize)
         let typed = letters(&words.get(..length)?.concat());
         let named = |name: &str| VERBS.iter().find(|verb| letters(verb.name) == letters(name));
         named(&typed)
-            .or_else(|| named(synonyms::FAULTS.meaning_of(&typed)?))
+            .or_else(|| synonyms::FAULTS.meanings_of(&typed).find_map(named))
             .map(|verb| (verb.name, verb.sample, length))
     })
 }

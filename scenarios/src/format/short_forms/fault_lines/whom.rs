@@ -1,9 +1,10 @@
 //! The words for the target of a fault: `leader`, `2 followers`, `n0 n1`, `stock`, `minority`.
 
 use indexmap::IndexSet;
-use sim_core::{RoleClass, Target, Terminology};
+use sim_core::{Ratio, RoleClass, Target, Terminology};
 
 use super::cast::Cast;
+use crate::synonyms::ROLES;
 use crate::syntax::{ParseError, nearest};
 
 /// The targets that need no name.
@@ -57,6 +58,12 @@ pub(super) fn read(words: &[&str], cast: &Cast) -> Result<Option<Target>, ParseE
         {
             plain.clone()
         }
+        [first, ref name @ ..]
+            if first.ends_with('%')
+                && let Ok(share) = first.parse::<Ratio>() =>
+        {
+            share_of(share, name, cast)?
+        }
         ["all", ref name @ ..] => only_reading(name, cast)?.pool,
         [first, ref name @ ..] if let Some(count) = count(first) => match (count, name) {
             (1, []) => Target::One,
@@ -74,6 +81,21 @@ pub(super) fn read(words: &[&str], cast: &Cast) -> Result<Option<Target>, ParseE
 
 fn count(word: &str) -> Option<u32> {
     word.parse().ok().or_else(|| COUNTS.iter().position(|own| *own == word).map(|index| index as u32 + 1))
+}
+
+/// Reads `30%` of the nodes, or of a group, as the nearest count.
+fn share_of(share: Ratio, name: &[&str], cast: &Cast) -> Result<Target, ParseError> {
+    let count = |all: usize| ((share.get() * all as f64).round() as u32).max(1);
+    if name.is_empty() && !cast.has_parts {
+        return Ok(Target::Some(count(cast.size as usize)));
+    }
+    match only_reading(name, cast)?.pool {
+        Target::Group(group) => {
+            let size = cast.names.groups.iter().filter(|own| **own == group).count();
+            Ok(among(count(size), Target::Group(group)))
+        }
+        _ => Err(ParseError::new("a share is one of all nodes, or of a service; for a role, give a count")),
+    }
 }
 
 fn among(count: u32, pool: Target) -> Target {
@@ -108,7 +130,11 @@ fn only_reading(words: &[&str], cast: &Cast) -> Result<Reading, ParseError> {
         _ => (None, words),
     };
     let name = words.join(" ");
-    let mut found = readings(&name, cast);
+    let plural = if name.ends_with('s') { "s" } else { "" };
+    let names =
+        [name.clone()].into_iter().chain(ROLES.meanings_of(&name).map(|other| format!("{other}{plural}")));
+    let mut found =
+        names.map(|name| readings(&name, cast)).find(|found| !found.is_empty()).unwrap_or_default();
     found.retain(|reading| kind.is_none_or(|kind| kind == reading.kind));
     // A model gives one name to a group and to the role of its nodes, and a group of one names its node.
     if found.iter().any(|reading| reading.kind == "group") {
