@@ -27,7 +27,7 @@ const WITHOUT_CLIENTS: [&str; 9] =
 
 fn lacks(model: &str, word: Word) -> bool {
     match word {
-        Word::Replicas => ["Contention", "Solo", "Transactions"].contains(&model),
+        Word::Replicas => ["Contention", "LockService", "Solo", "Transactions"].contains(&model),
         Word::Timeout if ["Swim", "Memberlist", "Synod"].contains(&model) => false,
         Word::Clients | Word::Load | Word::Timeout | Word::Retries => WITHOUT_CLIENTS.contains(&model),
         _ => false,
@@ -58,7 +58,7 @@ fn each_word_works_in_each_model() {
                 Word::Loss => scenario.network.link.loss.get() == 0.01,
                 Word::ClockSkew => scenario.cluster.clock.offset == SimDuration::ms(2),
                 Word::Duration => scenario.run.duration == SimDuration::secs(6),
-                _ => changed.hash != healthy.hash || model == "Pbft" && word == Word::Replicas,
+                _ => changed.hash != healthy.hash,
             };
             assert!(is_right, "{model} {line}: {:?}", changed.overrides);
         }
@@ -75,7 +75,7 @@ fn nodes_are_the_protocols_own_servers() {
         )
         .record;
         let group = match model.as_str() {
-            "LockService" => "locks",
+            "LockService" => "worker",
             "Synod" => "a",
             _ => "n",
         };

@@ -27,7 +27,7 @@ pub fn expand(overrides: &mut Vec<String>, scenarios: &[String]) -> Result<(), F
         if let Some((word, path)) = loaded.find_map(|loaded| first_reinterpreted(&loaded, &lines)) {
             let line = text.lines().position(|line| line.trim_start().starts_with(&word)).unwrap_or(0) + 1;
             let reason = format!(
-                "up to 0.1.5, `{word}` has set only {path}, and now it sets other fields; write that path to keep the \
+                "up to 0.1.4, `{word}` has set only {path}, and now it sets other fields; write that path to keep the \
                  meaning, or give the line with --set"
             );
             return Err(at((line, &reason)));

@@ -218,7 +218,7 @@ impl Expansion {
                 return Err(self.unknown_part(line, part, &names));
             }
         }
-        self.read(Reading::Name { name: name.into(), path: name_of(&full).into() });
+        self.read(Reading::Word { name: name.into(), paths: vec![name_of(&full).into()] });
         Ok(self.push(full))
     }
 
@@ -259,7 +259,7 @@ fn is_of_a_value(error: &ScenarioError) -> bool {
     !matches!(error, ScenarioError::Invalid(error) if !error.is_local)
 }
 
-/// Returns the first of a stored file's overrides that release 0.1.5 has read otherwise, with its path in that release.
+/// Returns the first of a stored file's overrides that release 0.1.4 has read otherwise, with its path in that release.
 #[must_use]
 pub fn first_reinterpreted(scenario: &ValidScenario, overrides: &[String]) -> Option<(String, String)> {
     let (mut old, mut names) = (scenario.clone(), Vec::new());

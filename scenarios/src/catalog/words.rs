@@ -9,7 +9,8 @@ A fault is one line, after --fault or in `faults:`: VERB [WHOM] [AMOUNT] [at T] 
   crash leader at 5s for 2s            kill minority every 10s for 2s
   partition n0 n1 | n2 n3 n4 at 3s     slow stock 3x for 10s
 WHOM is a node, role, service or zone, a count such as `2 followers`, or `minority`, `majority` or `all`.
-Without `at`, it begins after a third of the run. Without `for`, it heals at the end of `duration`.
+Without `at`, it begins after a third of the run. Without `for`, it heals at the end of `duration`,
+or with `every` after half the interval.
 --vary changes the last one by fault.at, fault.every, fault.for, fault.whom or fault.amount.";
 
 /// Returns the beginning of a line for each verb of a kind of fault, such as `slow WHOM 3x` for `Slow`.

@@ -240,10 +240,11 @@ impl ValidScenario {
     }
 }
 
-/// Hashes the settings that affect a run's behavior. Excludes the expectation, and also the limits, because limits only
+/// Hashes the settings that affect a run's behavior. Excludes the expectation and the metrics, and also the limits, which only
 /// cut a run short.
 fn behaviour_hash(mut scenario: Scenario) -> String {
     (scenario.run.limits, scenario.expect) = (LimitsSpec::default(), Expect::default());
+    scenario.metrics.clear();
     scenario.hash()
 }
 

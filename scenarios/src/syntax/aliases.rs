@@ -92,7 +92,7 @@ pub(super) fn descend(step: &mut Step, node: Option<&Node>, shape: Shape) -> Opt
 
 /// Returns the variant with this name or alias, or else the only one with the same letters, or else the one that the glossary
 /// names.
-pub(crate) fn choice_named(variants: &[Member], name: &str) -> Option<Member> {
+pub(super) fn choice_named(variants: &[Member], name: &str) -> Option<Member> {
     // `None` may be the absent value of an optional choice.
     let may_differ = name != "None" && name.contains(char::is_alphabetic) && !name.starts_with('-');
     Member::find(variants, name).or_else(|| {

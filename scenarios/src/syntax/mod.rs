@@ -30,7 +30,6 @@ pub(crate) mod variants;
 pub mod write;
 
 pub use crate::synonyms::letters;
-pub(crate) use aliases::choice_named;
 pub(crate) use aliases::without_aliases;
 pub use de::{raise, read_at, read_by, read_variant, tree_of, variant_name};
 pub use diagnostic::Diagnostic;

@@ -52,6 +52,7 @@ impl Walk<'_> {
         self.allow("Target", json!({"type": "string", "pattern": "^[a-z0-9]"}));
         let about = "A bound, such as `availability >= 99%` or `read_p95 < 80ms`.";
         self.allow("CheckSpec", json!({"type": "string", "pattern": "[<>=]", "description": about}));
+        or(&mut root["properties"]["clients"], [json!({"type": "object"})]);
         let traffic = &mut root["properties"]["load"]["additionalProperties"];
         let one = json!({"anyOf": [self.value(Rate::SHAPE), traffic, self.value(Load::SHAPE)]});
         *traffic = json!({"anyOf": [one, {"type": "array", "items": one}]});

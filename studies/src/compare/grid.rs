@@ -151,7 +151,11 @@ pub(crate) fn validate_varied(paths: &[&str]) -> Result<(), ScenarioError> {
 
 /// Returns a varied setting's name in a label. A short name stays whole.
 pub(crate) fn label_of<'a>(path: &'a str, all: &[&str], loaded: &ValidScenario) -> &'a str {
-    if loaded.full_path(path) == path { short_path(path, all) } else { path }
+    if loaded.readings.iter().any(|reading| reading.name() == Some(path)) {
+        path
+    } else {
+        short_path(path, all)
+    }
 }
 
 /// Returns the last segment of `path`, or the whole path if another path in `all` ends in the same segment.

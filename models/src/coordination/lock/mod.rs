@@ -97,7 +97,7 @@ impl Model for LockService {
         ..built_in_hooks!(LockService)
     };
 
-    const SETTINGS: &'static [CommonSetting] = &[CommonSetting::Nodes("servers")];
+    const SETTINGS: &'static [CommonSetting] = &[CommonSetting::NoReplicas];
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)

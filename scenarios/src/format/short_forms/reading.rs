@@ -18,6 +18,15 @@ pub enum Reading {
 }
 
 impl Reading {
+    /// Returns the name that the user has typed in place of a path.
+    #[must_use]
+    pub fn name(&self) -> Option<&str> {
+        match self {
+            Reading::Name { name, .. } | Reading::Word { name, .. } => Some(name),
+            _ => None,
+        }
+    }
+
     /// Returns the one path for which `typed` stands.
     pub(crate) fn path_of(&self, typed: &str) -> Option<&str> {
         match self {

@@ -117,7 +117,7 @@ impl Model for Kafka {
         CommonSetting::Replicas("default_replication_factor"),
         CommonSetting::Timeout("request_timeout_ms"),
         CommonSetting::Retries("retries"),
-        CommonSetting::Items("groups", |_| "()".into()),
+        CommonSetting::Items("groups", |index| format!("(group_id: \"group{index}-\")")),
         CommonSetting::AtMost("min_insync_replicas", "default_replication_factor"),
         CommonSetting::AtMost("default_replication_factor", CommonSetting::NODES),
     ];

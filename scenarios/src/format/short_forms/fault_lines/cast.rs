@@ -46,7 +46,10 @@ impl Cast {
         machines.nodes = model.size().unwrap_or(machines.nodes);
         let is_complete =
             (1..=PEERS_MAX).contains(&u64::from(machines.nodes)) && model.check_settings(&machines).is_ok();
-        let names = || scenario.world_config(model.runnable().erased_groups(&machines), 0).names();
+        let world = is_complete.then(|| scenario.world_config(model.runnable().erased_groups(&machines), 0));
+        // Only a valid topology gives the nodes their zones.
+        let world = world.filter(|world| scenario.network.topology.is_none() || world.validate().is_ok());
+        let is_complete = world.is_some();
         let (capabilities, terminology) = (model.capabilities(), model.terminology());
         let vocabulary = model.constants().words.into_iter().flatten().next();
         let words: Vec<(&str, &str)> = match (capabilities.roles, vocabulary) {
@@ -56,7 +59,7 @@ impl Cast {
         };
         let third = SimDuration::ms(scenario.run.duration.0 / 3 / SimDuration::ms(1).0);
         Cast {
-            names: if is_complete { names() } else { Names::default() },
+            names: world.map(|world| world.names()).unwrap_or_default(),
             size: machines.nodes,
             roles: words.into_iter().map(|(word, role)| (word, terminology.class_of(role))).collect(),
             main_nodes: registry::models().find(scenario.model.name()).and_then(main_nodes),

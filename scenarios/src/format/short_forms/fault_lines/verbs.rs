@@ -49,7 +49,7 @@ pub const VERBS: [Verb; 35] = [
     verb("bit_flips", "BitFlips", "1"),
     verb("truncate", "Truncate", "100B"),
     verb("misdirect", "Misdirect", "1"),
-    verb("stale", "Stale", "10%"),
+    verb("stale", "Stale", "10% for 2s"),
     verb("hot_key", "HotKey", "50%"),
     verb("buggify", "Buggify", "10%"),
     verb("lie", "Lie", "equivocate"),
