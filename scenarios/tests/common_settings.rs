@@ -178,3 +178,18 @@ fn a_word_narrows_to_a_service_or_a_call() {
     assert_eq!(paths("retries=0").len(), 5);
     assert_eq!(paths("db.replicas=3"), ["model.Service.services.db.instances=3"]);
 }
+
+#[test]
+fn no_override_undoes_another() {
+    assert_eq!(load_of(&with("raft", &["load=100", "rate=2/s"]).expect("a scenario")), 20.0);
+    assert_eq!(load_of(&with("service", &["clients=4"]).expect("a scenario")), 30.0);
+    let faults = with("raft", &["fault=crash n0", "faults=pause n1"]).expect("a scenario").scenario.faults;
+    assert_eq!(Vec::from_iter(faults.iter().map(|own| own.fault.name())), ["Pause", "Crash"]);
+    let paths = ["model.Pbft.replicas=7", "fault=crash n0 at 1s"];
+    assert_eq!(with("pbft", &paths).expect("a scenario").overrides.len(), 2);
+    let checks = with("service", &["checks=[]", "checks+=p99 <= 8ms", "checks+=p99 >= 1ms"])
+        .expect("a scenario")
+        .scenario
+        .checks;
+    assert_eq!(checks, [scenarios::format::schema::CheckSpec::Metric("latency_ms_p99".into(), 1.0, 8.0)]);
+}

@@ -24,12 +24,8 @@ pub fn expand(overrides: &mut Vec<String>, scenarios: &[String]) -> Result<(), F
         };
         let lines = parse(&text).map_err(at)?;
         let mut loaded = scenarios.iter().filter_map(|scenario| load(scenario, overrides).ok());
-        if let Some((word, path)) = loaded.find_map(|loaded| first_reinterpreted(&loaded, &lines)) {
+        if let Some((word, reason)) = loaded.find_map(|loaded| first_reinterpreted(&loaded, &lines)) {
             let line = text.lines().position(|line| line.trim_start().starts_with(&word)).unwrap_or(0) + 1;
-            let reason = format!(
-                "up to 0.1.4, `{word}` has set only {path}, and now it sets other fields; write that path to keep the \
-                 meaning, or give the line with --set"
-            );
             return Err(at((line, &reason)));
         }
         overrides.extend(lines);

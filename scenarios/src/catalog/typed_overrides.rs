@@ -9,7 +9,6 @@ use crate::format::short_forms::common::{self, Change};
 use crate::format::short_forms::other_names;
 use crate::format::short_forms::{self, FaultLines, Part, Reading, Word};
 use crate::format::validated::ValidScenario;
-use crate::synonyms::SETTINGS;
 use crate::syntax::{Document, Node, ParseError, SourceSpan, Step, path_steps, path_text};
 use sim_core::types::describe::Shape;
 
@@ -41,6 +40,8 @@ struct Expansion {
     pending: Vec<String>,
     /// The tree before the expansion of its `load`, with all overrides.
     document: Document,
+    /// The line of the last fault, if an override has typed it.
+    last_fault: Option<String>,
 }
 
 /// Replaces the words in overrides of `scenario`, and adds the overrides that follow from them. Leaves errors in values
@@ -52,17 +53,25 @@ pub fn expand(scenario: ValidScenario, overrides: &[String]) -> Result<Expanded,
     short_forms::add_implied(&mut document)?;
     scenario.overrides.iter().for_each(|line| short_forms::apply_early(&mut document, line));
     let before = document.root().clone();
-    let mut expansion =
-        Expansion { expanded: Expanded::default(), valid: scenario, pending: Vec::new(), document };
+    let mut expansion = Expansion {
+        expanded: Expanded::default(),
+        valid: scenario,
+        pending: Vec::new(),
+        document,
+        last_fault: None,
+    };
     let sets = |word: Word| overrides.iter().any(|line| name_of(line) == word.name());
     // The load that a file states stays, among however many clients.
     let kept_load = stated_load.filter(|_| sets(Word::Clients) && !sets(Word::Load));
-    let mut lines: Vec<&String> = overrides.iter().chain(&kept_load).collect();
-    let is_part = |line: &str| name_of(line).strip_prefix(FAULT).is_some_and(|rest| rest.starts_with('.'));
-    let is_load = |name: &str| {
-        name == Word::Load.name() || SETTINGS.meanings_of(name).any(|word| word == Word::Load.name())
-    };
-    lines.sort_by_key(|line| is_load(name_of(line)) || is_part(line));
+    let mut lines: Vec<&String> = kept_load.iter().chain(overrides).collect();
+    let adds_fault = overrides.iter().any(|line| name_of(line) == FAULT);
+    // `load` depends on the number of clients, an added fault outlasts a new list, and a part needs its fault.
+    lines.sort_by_key(|line| match line.split_once('=').map(|(name, value)| (name.trim(), value.trim())) {
+        Some(("clients", value)) if value.parse::<u32>().is_ok() => 0,
+        Some(("faults", _)) if adds_fault => 0,
+        Some((name, _)) if name.strip_prefix(FAULT).is_some_and(|rest| rest.starts_with('.')) => 2,
+        _ => 1,
+    });
     lines.into_iter().try_for_each(|line| expansion.add(line))?;
     Ok(expansion.with_followers(&before))
 }
@@ -77,7 +86,21 @@ impl Expansion {
         if name == FAULT {
             let first = self.document.root().field("faults").map_or(0, |faults| faults.items().len());
             self.read(Reading::FaultsFrom(first));
-            return Ok(self.push(format!("faults+={value}")));
+            self.last_fault = Some(value.to_string()).filter(|line| short_forms::is_line(line));
+            self.push(format!("faults+={value}"));
+            return Ok(());
+        }
+        if let Some(service) = name.strip_suffix(".errors").filter(|service| self.has_service(service)) {
+            let own = self
+                .path_of(&format!("{service}.Fail={value}"))
+                .ok()
+                .flatten()
+                .filter(|path| path.ends_with(".Fail"));
+            match own {
+                Some(path) => self.add_path(line, path),
+                None => self.push(format!("{service}.steps+=Fail({value:?})")),
+            }
+            return Ok(());
         }
         if let Some(part) = name.strip_prefix(FAULT).and_then(|rest| rest.strip_prefix('.')) {
             return self.add_part(line, part, value);
@@ -110,6 +133,10 @@ impl Expansion {
             Err(error) => return Err(error),
         }
         Ok(())
+    }
+
+    fn has_service(&self, name: &str) -> bool {
+        self.document.root().field("model").and_then(|model| model.field("services")?.field(name)).is_some()
     }
 
     fn read(&mut self, reading: Reading) {
@@ -197,29 +224,31 @@ impl Expansion {
                 "this scenario has no fault to change; add one with --fault",
             )));
         };
-        let field = match PARTS.iter().find(|(own, _)| *own == part) {
-            Some((_, Some(field))) => field,
-            None => part,
-            Some((_, None)) => {
-                let part = if part == "whom" { Part::Whom(value) } else { Part::Amount(value) };
-                let lines = FaultLines::of(&self.valid.scenario);
-                let changed = fault.and_then(|fault| lines.with(&fault, part));
-                let changed = changed.ok_or_else(|| {
-                    refuse(ParseError::new("the last fault has no line, so set its fields"))
-                })?;
-                self.read(Reading::Word { name: name.into(), paths: vec![format!("faults[{last}]")] });
-                return Ok(self.push(format!("faults[{last}]={changed}")));
-            }
+        let lines = FaultLines::of(&self.valid.scenario);
+        let own = || self.last_fault.clone().or_else(|| lines.line(fault.as_ref()?));
+        let changed = match part {
+            "whom" => fault.as_ref().and_then(|fault| lines.with(fault, Part::Whom(value))),
+            "amount" => fault.as_ref().and_then(|fault| lines.with(fault, Part::Amount(value))),
+            "at" | "every" | "for" => own().map(|line| short_forms::with_time(&line, part, value)),
+            _ => None,
         };
-        let full = format!("faults[{last}].{field}={value}");
-        if PARTS.iter().all(|(own, _)| *own != part) {
-            let names = PARTS.map(|(own, _)| own);
-            if PlannedFault::SHAPE.member(part.split('.').next().unwrap_or(part)).is_none() {
-                return Err(self.unknown_part(line, part, &names));
+        let field = PARTS.iter().find(|(own, _)| *own == part).map_or(Some(part), |(_, field)| *field);
+        let (path, value) = match (&changed, field) {
+            (Some(changed), _) => (format!("faults[{last}]"), changed.as_str()),
+            (None, None) => {
+                return Err(refuse(ParseError::new("the last fault has no line, so set its fields")));
             }
-        }
-        self.read(Reading::Word { name: name.into(), paths: vec![name_of(&full).into()] });
-        Ok(self.push(full))
+            (None, Some(field))
+                if PlannedFault::SHAPE.member(field.split('.').next().unwrap_or(field)).is_some() =>
+            {
+                (format!("faults[{last}].{field}"), value)
+            }
+            _ => return Err(self.unknown_part(line, part, &PARTS.map(|(own, _)| own))),
+        };
+        self.push(format!("{path}={value}"));
+        self.read(Reading::Word { name: name.into(), paths: vec![path] });
+        self.last_fault = changed;
+        Ok(())
     }
 
     fn unknown_part(&mut self, line: &str, part: &str, names: &[&str]) -> ScenarioError {
@@ -230,6 +259,11 @@ impl Expansion {
     }
 
     fn with_followers(mut self, before: &Node) -> Expanded {
+        // Full paths that give a valid scenario mean only what they say.
+        let is_setting = |reading: &Reading| reading.name().is_some_and(|name| !name.starts_with(FAULT));
+        if self.pending.is_empty() && !self.expanded.readings.iter().any(is_setting) {
+            return self.expanded;
+        }
         // A path may leave out the names of variants.
         let fields = |path: &str| -> Vec<String> {
             path_steps(&super::field_paths::standard(path))
@@ -259,7 +293,7 @@ fn is_of_a_value(error: &ScenarioError) -> bool {
     !matches!(error, ScenarioError::Invalid(error) if !error.is_local)
 }
 
-/// Returns the first of a stored file's overrides that release 0.1.4 has read otherwise, with its path in that release.
+/// Returns the first name in a stored file's overrides that release 0.1.4 has read otherwise, and the reason to refuse it.
 #[must_use]
 pub fn first_reinterpreted(scenario: &ValidScenario, overrides: &[String]) -> Option<(String, String)> {
     let (mut old, mut names) = (scenario.clone(), Vec::new());
@@ -273,8 +307,15 @@ pub fn first_reinterpreted(scenario: &ValidScenario, overrides: &[String]) -> Op
             }
         };
     }
-    let new = scenario.with(&expand(scenario.clone(), overrides).ok()?.overrides);
     let is_word = |(name, _): &&(String, String)| Word::of(name).is_some();
     let culprit = names.iter().find(is_word).or(names.first())?;
-    (!new.is_ok_and(|new| new.hash == old.hash)).then(|| culprit.clone())
+    let new = scenario.with(&expand(scenario.clone(), overrides).ok()?.overrides);
+    (!new.is_ok_and(|new| new.hash == old.hash)).then(|| {
+        let (name, path) = culprit;
+        let reason = format!(
+            "up to 0.1.4, `{name}` has set only {path}, and now it sets other fields; write that path to keep the meaning, or \
+             give the line with --set"
+        );
+        (name.clone(), reason)
+    })
 }

@@ -66,6 +66,11 @@ impl MetricWords {
     /// The words have no reading or several, or the model does not measure their quantity.
     pub fn resolve(&self, typed: &str) -> Result<String, Unresolved> {
         match self.read(typed).as_deref() {
+            Ok([name]) if has_other_unit(typed, name) => {
+                let message =
+                    format!("\"{typed}\" has another unit than {name}; name a metric without its unit");
+                Err(Unresolved { message, meant: None })
+            }
             Ok([name]) => Ok(name.clone()),
             Ok([]) => Err(self.unknown(typed)),
             Ok(names) => {
@@ -247,4 +252,10 @@ fn spellings(name: &str) -> Vec<(Words, String)> {
     let short = name.strip_prefix(MARK_PREFIX).or(name.strip_prefix("measure_"));
     let forms = [name].into_iter().chain(short);
     forms.filter_map(|form| Some((Words::of_name(form)?, name.to_string()))).collect()
+}
+
+/// Returns whether `typed` states seconds, or a rate, and the metric `name` has neither.
+fn has_other_unit(typed: &str, name: &str) -> bool {
+    let has_seconds = |name: &str| words::split(name).iter().any(|word| word == "s");
+    has_seconds(typed) && !has_seconds(name)
 }

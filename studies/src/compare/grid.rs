@@ -1,6 +1,7 @@
 //! Expands scenarios into candidates, one for each combination of the values of `--vary path=v1,v2,…`.
 
 use scenarios::campaigns::Candidate;
+use scenarios::catalog::typed_overrides::first_reinterpreted;
 use scenarios::format::error::ScenarioError;
 use scenarios::format::header_comment::Action;
 use scenarios::format::validated::ValidScenario;
@@ -59,6 +60,14 @@ pub fn candidates(
             let mut all: Vec<String> = source.overrides.iter().chain(overrides).cloned().collect();
             all.extend(combination.iter().map(|(path, value)| format!("{path}={value}")));
             let loaded = load(&source.scenario, &all)?;
+            if !loaded.readings.is_empty() {
+                let own =
+                    combination.iter().take(source.vary.len()).map(|(path, value)| format!("{path}={value}"));
+                let stored: Vec<String> = source.overrides.iter().cloned().chain(own).collect();
+                if let Some((_, reason)) = first_reinterpreted(&load(&source.scenario, &[])?, &stored) {
+                    return Err(ScenarioError::Comparison(format!("in the comparison's file: {reason}")));
+                }
+            }
             validate_varied(&paths.iter().map(|path| loaded.full_path(path)).collect::<Vec<_>>())?;
             let values: Vec<String> = combination
                 .iter()

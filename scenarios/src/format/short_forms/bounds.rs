@@ -94,11 +94,25 @@ fn expand_list(list: &str, items: &mut Vec<Node>, words: &MetricWords) -> Result
         let (mut text, place) = (text.to_string(), name_in(text));
         let name = resolve(words, &text[place.clone()]).map_err(refuse)?;
         text.replace_range(place, &name);
-        let check = CheckSpec::of_bound(&text).map_err(refuse)?;
-        items.retain(|earlier| {
-            earlier.span.source >= item.span.source
-                || read_node::<CheckSpec>(earlier).is_none_or(|earlier| earlier.name() != check.name())
-        });
+        let mut check = CheckSpec::of_bound(&text).map_err(refuse)?;
+        // A bound replaces only the same side of an earlier range.
+        let is_upper = parts(&text).is_some_and(|(_, comparison, _)| comparison.starts_with('<'));
+        let name_of = |node: &Node| read_node::<CheckSpec>(node).map(|check| check.name());
+        let (own, source) = (Some(check.name()), item.span.source);
+        for earlier in items.extract_if(.., |earlier| earlier.span.source < source && name_of(earlier) == own)
+        {
+            if let (Some(CheckSpec::Metric(_, low, high)), CheckSpec::Metric(_, min, max)) =
+                (read_node(&earlier), &mut check)
+            {
+                (*min, *max) = if is_upper && low <= *max {
+                    (low, *max)
+                } else if !is_upper && *min <= high {
+                    (*min, high)
+                } else {
+                    (*min, *max)
+                };
+            }
+        }
         let long = match check {
             CheckSpec::Available(_) => format!("Available({:?})", parts(&text).unwrap_or_default().2),
             _ => ron::to_string(crate::format::validated::erased(&check)).expect("a check is plain data"),

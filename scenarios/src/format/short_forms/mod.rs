@@ -28,8 +28,8 @@ mod traffic;
 pub use common::Word;
 pub(crate) use contract::contracted;
 pub(crate) use edges::apply;
-pub(crate) use fault_lines::Part;
 pub use fault_lines::{FaultLines, VERBS, Verb};
+pub(crate) use fault_lines::{Part, is_line, with_time};
 pub(crate) use listing::{ShortField, fields};
 pub use reading::Reading;
 #[cfg(not(target_arch = "wasm32"))]

@@ -115,10 +115,24 @@ fn open_clients(document: &mut Document) -> Result<(), ParseError> {
     };
     for (name, value) in fields {
         let name = if name.text == "count" { Name { text: "clients".into(), ..name } } else { name };
+        if Word::of(&name.text).is_some_and(|(_, word)| is_of_the_system(word)) {
+            return Err(ParseError::new(format!(
+                "`{}` is no setting of clients; move it to the top",
+                name.text
+            ))
+            .at(name.span));
+        }
         refuse_repeated(document.root(), &name)?;
         push(document.root_mut(), name, value);
     }
     Ok(())
+}
+
+fn is_of_the_system(word: Word) -> bool {
+    matches!(
+        word,
+        Word::Nodes | Word::Replicas | Word::Latency | Word::Loss | Word::ClockSkew | Word::Duration
+    )
 }
 
 fn refuse_repeated(root: &Node, name: &Name) -> Result<(), ParseError> {
@@ -234,6 +248,12 @@ impl Settings {
         let is_of_clients = |(name, _): &&(Name, Node)| {
             matches!(Word::of(&name.text), Some(("", Word::Clients | Word::Load | Word::ReadShare)))
         };
+        if let Some((rate, _)) = of_clients.iter().find(|(name, _)| name.text == "rate")
+            && words.iter().any(|(name, _)| name.text == Word::Load.name())
+        {
+            return Err(ParseError::new("`rate` is that of each client, and `load` that of all; keep one")
+                .at(rate.span));
+        }
         if let Some((_, value)) = words.iter().find(is_of_clients).or(of_clients.first()) {
             common::add_default_clients(root, value)?;
         }
@@ -278,7 +298,11 @@ fn set_word(root: &mut Node, name: &Name, value: &Node) -> Result<(), ParseError
     let (scope, word) = Word::of(&name.text).expect("only such keys were taken");
     let no_part = || ParseError::new(format!("no part of this scenario has `{}`", name.text)).at(name.span);
     for change in common::changes(root, scope, word, value)?.ok_or_else(no_part)? {
-        if scope.is_empty() && matches!(word, Word::Nodes | Word::Replicas | Word::Duration) {
+        if scope.is_empty()
+            && is_of_the_system(word)
+            && change.value.span == value.span
+            && !matches!(change.value.kind, Kind::List(_))
+        {
             refuse_twice(root, &change.path, value)?;
         }
         change.apply(root);

@@ -8,7 +8,7 @@ use super::{Change, Word, attempts_of, of_call};
 use crate::format::library;
 use crate::format::schema::load::has_entry_points;
 use crate::format::schema::{FILE_SHAPE, ModelSpec};
-use crate::syntax::{Document, Kind, Node, ParseError, keyed, read_at, read_node, steps_of};
+use crate::syntax::{Document, Kind, Node, ParseError, Step, path_text, read_at, read_node, steps_of};
 
 /// The clients of a model that has no healthy scenario with any.
 const READERS_AND_WRITERS: &str = r#"[(count: 4, load: Open(rate: "25/s"),
@@ -16,13 +16,21 @@ const READERS_AND_WRITERS: &str = r#"[(count: 4, load: Open(rate: "25/s"),
 
 /// A group of clients.
 struct Sender<'a> {
-    path: String,
+    path: Vec<Step>,
     node: &'a Node,
     /// The field that has the group's [`Load`].
     load_field: &'static str,
 }
 
 impl Sender<'_> {
+    fn change(&self, field: &str, value: Node) -> Change {
+        Change { path: [&self.path[..], &steps_of(field)].concat(), value }
+    }
+
+    fn is_listed(&self) -> bool {
+        self.load_field == "load"
+    }
+
     fn count(&self) -> u32 {
         self.node.field("count").and_then(read_node).unwrap_or(1)
     }
@@ -41,27 +49,36 @@ impl Sender<'_> {
     fn with_rate(&self, rate: f64, like: &Node) -> Change {
         // Twelve digits hide the error of a division.
         let rate = format!("{rate:.11e}").parse().unwrap_or(rate);
-        let (field, text) = match (self.node.stated(self.load_field), self.load()) {
+        let (field, text): (String, _) = match (self.node.stated(self.load_field), self.load()) {
             (None, _) => ("rate".into(), format!("\"{rate}/s\"")),
             (_, Some(Load::Open { .. })) => {
                 (format!("{}.Open.rate", self.load_field), format!("\"{rate}/s\""))
             }
             _ => (self.load_field.into(), format!("Open(rate: \"{rate}/s\")")),
         };
-        Change::new(&format!("{}.{field}", self.path), &Node::built(&text, like.span))
+        self.change(&field, Node::built(&text, like.span))
     }
 }
 
 fn senders(root: &Node) -> Vec<Sender<'_>> {
     let listed = root.field("clients").map_or(&[][..], Node::items).iter().enumerate();
     let mut all: Vec<Sender<'_>> = listed
-        .map(|(index, node)| Sender { path: format!("clients[{index}]"), node, load_field: "load" })
+        .map(|(index, node)| Sender {
+            path: steps_of(&format!("clients[{index}]")),
+            node,
+            load_field: "load",
+        })
         .collect();
     if let Some(Node { kind: Kind::Map(entries), .. }) = root.field("load") {
         for (key, entry) in entries {
-            let path = keyed("load", key.as_text().unwrap_or_default());
-            let sender = |(item, node)| Sender { path: format!("{path}{item}"), node, load_field: "pattern" };
-            all.extend(traffic::of_entry(entry).into_iter().map(sender));
+            for (item, node) in traffic::of_entry(entry) {
+                let mut path =
+                    vec![Step::Name("load".into()), Step::Name(key.as_text().unwrap_or_default().into())];
+                path.extend(
+                    Some(item).filter(|item| !item.is_empty()).iter().flat_map(|item| steps_of(item)),
+                );
+                all.push(Sender { path, node, load_field: "pattern" });
+            }
         }
     }
     all
@@ -143,7 +160,11 @@ pub(super) fn count(root: &Node, value: &Node) -> Result<Vec<Change>, ParseError
         let (old, later) = (u64::from(sender.count()), (all.len() - index - 1) as u64);
         let count = (left * old).div_ceil(old_left.max(1)).clamp(1, left - later);
         (left, old_left) = (left - count, old_left - old);
-        found.push(Change::new(&format!("{}.count", sender.path), &Node::of(&count, value.span)));
+        found.push(sender.change("count", Node::of(&count, value.span)));
+        // The load of an entry point stays.
+        if let Some(Load::Open { rate, .. }) = sender.load().filter(|_| !sender.is_listed()) {
+            found.push(sender.with_rate(rate.get() * old.max(1) as f64 / count as f64, value));
+        }
     }
     Ok(found)
 }
@@ -162,9 +183,11 @@ pub(super) fn load(root: &Node, value: &Node) -> Result<Vec<Change>, ParseError>
                 let problem = ParseError::new(
                     "this scenario's load follows a curve, a recording or a script, so it has no one rate",
                 );
-                return Err(problem
-                    .at(value.span)
-                    .help(format!("set `{}.{}`", sender.path, sender.load_field)));
+                return Err(problem.at(value.span).help(format!(
+                    "set `{}.{}`",
+                    path_text(&sender.path),
+                    sender.load_field
+                )));
             }
         });
     }
@@ -199,8 +222,8 @@ pub(super) fn read_share(root: &Node, value: &Node) -> Result<Vec<Change>, Parse
             .for_each(|(_, weight)| *weight = ((1.0 - share) * *weight / others * 1e9).round() / 1e9);
         kinds.insert(0, (OperationKind::Read, share));
         kinds.retain(|(_, weight)| *weight > 0.0);
-        let path = format!("{}.workload.operations", sender.path);
-        (reads > 0 && others > 0.0).then(|| Change::new(&path, &Node::of(&kinds, value.span)))
+        (reads > 0 && others > 0.0)
+            .then(|| sender.change("workload.operations", Node::of(&kinds, value.span)))
     };
     let found: Vec<Change> = senders(root).into_iter().filter_map(change).collect();
     let refuse = || {
@@ -217,12 +240,9 @@ pub(super) fn attempts(
     value: &Node,
 ) -> Result<Option<Vec<Change>>, ParseError> {
     let mut found = Vec::new();
-    for Sender { path, node, .. } in
-        senders(root).into_iter().filter(|own| scope == "clients" || scope == own.path)
-    {
-        if !path.starts_with("clients") {
-            continue;
-        }
+    let listed =
+        senders(root).into_iter().filter(Sender::is_listed).map(|own| (path_text(&own.path), own.node));
+    for (path, node) in listed.filter(|(path, _)| scope == "clients" || scope == path) {
         if node.field("policies").is_some_and(|policies| !policies.items().is_empty()) {
             let (from, to) = (vec![path.clone()], vec!["the cluster".into()]);
             found.extend(of_call(

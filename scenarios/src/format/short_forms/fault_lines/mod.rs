@@ -15,6 +15,7 @@ use crate::format::presets;
 use crate::syntax::write::{on_one_line, tree};
 use crate::syntax::{Diagnostic, Document, Kind, Node, ParseError};
 use cast::Cast;
+pub(crate) use read::with_time;
 pub use verbs::{VERBS, Verb};
 pub use write::FaultLines;
 pub(crate) use write::Part;
@@ -36,6 +37,11 @@ pub(super) fn expand(document: &mut Document) -> Result<(), Box<Diagnostic>> {
         }
     }
     Ok(())
+}
+
+/// Returns whether a text begins with a verb, unlike a plan's name or a long form.
+pub(crate) fn is_line(text: &str) -> bool {
+    verbs::find(&Vec::from_iter(text.split_whitespace())).is_some()
 }
 
 /// Returns `None` for an item that has the long form.
@@ -66,12 +72,21 @@ pub(super) fn apply(document: &mut Document, line: &str) -> Result<(), Box<Diagn
     let inside = value.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(value);
     let is_list = matches!(path_of(line), "faults" | "faults+");
     let is_ron = inside.contains(['(', '{', '"']) || value.starts_with('[') && tree(value).is_some();
-    let is_one = path_of(line) == "faults+" && !value.contains([',', '[']);
+    let mut lines: Vec<String> = Vec::new();
+    for part in inside.split(',').map(str::trim) {
+        // A comma may also stand between nodes.
+        let is_new = is_line(part) || presets::find(part).is_some();
+        match lines.last_mut().filter(|_| !is_new) {
+            Some(last) => *last = format!("{last}, {part}"),
+            None => lines.push(part.into()),
+        }
+    }
+    let is_one = path_of(line) == "faults+" && lines.len() == 1 && !value.contains([',', '[']);
     if !is_list || is_ron || is_one || value.is_empty() || value == "null" {
         document.apply(line)?;
     } else {
         let span = document.root().span;
-        let items = inside.split(',').map(|item| Node::text(item.trim(), span)).collect();
+        let items = lines.iter().map(|line| Node::text(line, span)).collect();
         document.apply(&format!(
             "{}={}",
             path_of(line),

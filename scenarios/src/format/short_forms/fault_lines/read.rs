@@ -48,9 +48,23 @@ pub(super) fn line(text: &str, cast: &Cast) -> Result<PlannedFault, ParseError> 
             );
             return Err(problem.correcting(&format!("{factor}x"), "1ms"));
         }
-        (whom::read(&rest.0, cast)?.unwrap_or_else(|| default_target(&fault)), fault)
+        (whom::read(&rest.0, cast)?.unwrap_or_else(|| whom::narrowed(default_target(&fault), cast)), fault)
     };
     planned(times, target, fault, cast)
+}
+
+/// Returns a line whose clause `at`, `every` or `for` has this value.
+pub(crate) fn with_time(line: &str, keyword: &str, value: &str) -> String {
+    let words: Vec<&str> = line.split_whitespace().collect();
+    let is_recurring = keyword == "every" || words.contains(&"every");
+    let is_replaced = |clause: &[&str]| match (keyword, clause) {
+        ("at", ["after", ..]) | ("for", ["until", "the", "end"]) => true,
+        ("at", ["from", time]) => time.starts_with(char::is_numeric),
+        ("for", ["until", ..]) => !is_recurring,
+        _ => clause[0] == keyword,
+    };
+    let kept = words.chunk_by(|_, next| !KEYWORDS.contains(next)).filter(|clause| !is_replaced(clause));
+    Vec::from_iter(kept.flatten().copied().chain([keyword, value])).join(" ")
 }
 
 pub(super) fn default_target(fault: &Fault) -> Target {
@@ -159,7 +173,7 @@ fn planned(times: Times, target: Target, fault: Fault, cast: &Cast) -> Result<Pl
 
 /// Reads `n0 n1 | n2 n3`, a target, a shape, or both. Without any, a partition makes two halves.
 fn partition(mut words: Words<'_>, is_isolated: bool, cast: &Cast) -> Result<(Target, Fault), ParseError> {
-    let (clients, share) = (words.phrase("with clients"), words.amount().unwrap_or(Ratio::ONE));
+    let (clients, share) = (words.phrase("with clients"), words.after("dropping").unwrap_or(Ratio::ONE));
     let stated = words.choice(&SHAPES);
     let (target, shape) = if words.0.iter().any(|word| matches!(*word, "|" | "from")) && stated.is_none() {
         let sides = words.0.split(|word| matches!(*word, "|" | "from")).map(|side| side_of(side, cast));
@@ -172,6 +186,7 @@ fn partition(mut words: Words<'_>, is_isolated: bool, cast: &Cast) -> Result<(Ta
             _ if is_aimed => PartitionShape::Isolate,
             _ => PartitionShape::Halves,
         };
+        let target = target.or_else(|| is_isolated.then(|| whom::narrowed(Target::One, cast)));
         (target, stated.unwrap_or(default))
     };
     Ok((target.unwrap_or_default(), Fault::Partition { shape, clients, share, message_kind: None }))

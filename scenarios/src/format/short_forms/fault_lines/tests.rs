@@ -34,16 +34,19 @@ fn a_line_means_its_long_form_and_prints_completed() {
         ("pbft", "crash leader at 3s", r#"At("3s"), target: Role("primary"), fault: Crash(LoseUnsynced)"#, "crash primary at 3s"),
         ("kafka", "kill leader at 3s", r#"At("3s"), target: Among(1, Role("leader")), fault: Crash(KeepAll)"#, ""),
         ("kafka", "kill broker at 3s", r#"At("3s"), target: OneOf(["n"]), fault: Crash(KeepAll)"#, ""),
+        ("pbft", "crash minority at 3s", r#"At("3s"), target: OneOf(["n"]), fault: Crash(LoseUnsynced)"#, "crash 1 node at 3s"),
+        ("kafka", "crash majority at 3s", r#"At("3s"), target: Among(2, Group("n")), fault: Crash(LoseUnsynced)"#, "crash 2 brokers at 3s"),
+        ("kafka", "crash any minority at 3s", r#"At("3s"), target: Minority, fault: Crash(LoseUnsynced)"#, ""),
+        ("raft", "crash n0, n1 at 3s", r#"At("3s"), target: Nodes(["n0", "n1"]), fault: Crash(LoseUnsynced)"#, "crash n0 n1 at 3s"),
+        ("raft", "loss 10% on 40% of the nodes at 3s", r#"At("3s"), target: Some(2), fault: Loss("10%")"#, "loss 2 nodes 10% at 3s"),
+        ("raft", "partition 40% at 3s", r#"At("3s"), target: Some(2), fault: Partition(shape: Isolate)"#, "partition 2 nodes at 3s"),
         ("service", "slow stock 3x for 10s", r#"At("6666ms"), target: Group("stock"), fault: Slow(factor: 3), duration: "10s""#, "slow stock 3x at 6.666s for 10s"),
         ("service", "kill 1 stock at 3s", r#"At("3s"), target: OneOf(["stock"]), fault: Crash(KeepAll)"#, ""),
     ];
     for (scenario, line, long, printed) in cases {
         let (fault, text) = last_fault(scenario, line).unwrap_or_else(|why| panic!("{line}: {why}"));
         assert_eq!(Some(fault), read_node(&tree(&format!("(when: {long})")).expect(long)), "{line}");
-        assert_eq!(
-            text.replace(" follower ", " followers "),
-            if printed.is_empty() { line } else { printed }.replace(" follower ", " followers ")
-        );
+        assert_eq!(text, if printed.is_empty() { line } else { printed });
     }
 }
 

@@ -94,9 +94,27 @@ impl Words<'_> {
         Some(value)
     }
 
-    /// Takes an amount with a unit. A bare number is a count of nodes.
-    pub(super) fn amount<T: FromStr>(&mut self) -> Option<T> {
-        self.take(|word| word.parse().ok().filter(|_| word.parse::<u32>().is_err()))
+    /// Takes an amount with a unit. A bare number is a count of nodes, and so is the share in `30% of the nodes`.
+    fn amount<T: FromStr>(&mut self) -> Option<T> {
+        let is_of_nodes =
+            |index: usize| self.0.get(index + 1).is_some_and(|next| ["of", "nodes"].contains(next));
+        let mut words = self
+            .0
+            .iter()
+            .enumerate()
+            .rev()
+            .filter(|(index, word)| word.parse::<u32>().is_err() && !is_of_nodes(*index));
+        let (index, amount) = words.find_map(|(index, word)| Some((index, word.parse().ok()?)))?;
+        self.0.remove(index);
+        Some(amount)
+    }
+
+    /// Takes a keyword and the amount after it.
+    pub(super) fn after<T: FromStr>(&mut self, keyword: &str) -> Option<T> {
+        let index = self.0.iter().position(|word| *word == keyword)?;
+        let amount = self.0.get(index + 1)?.parse().ok()?;
+        self.0.drain(index..=index + 1);
+        Some(amount)
     }
 
     fn number(&mut self, unit: &str) -> Option<f64> {

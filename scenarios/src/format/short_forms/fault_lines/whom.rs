@@ -37,7 +37,33 @@ struct Reading {
 
 /// Returns `None` if there are no words.
 pub(super) fn read(words: &[&str], cast: &Cast) -> Result<Option<Target>, ParseError> {
-    let is_filler = |word: &&str| ["the", "of", "on", "to", "a", "random"].contains(word);
+    match words {
+        ["any", rest @ ..] if !rest.is_empty() => among_all(rest, cast),
+        ["on" | "to" | "a", rest @ ..] if !rest.is_empty() => read(rest, cast),
+        _ => Ok(among_all(words, cast)?.map(|target| narrowed(target, cast))),
+    }
+}
+
+/// Keeps a random choice to the protocol's own servers, where the model has other nodes too.
+pub(super) fn narrowed(target: Target, cast: &Cast) -> Target {
+    let Some(own) = own_servers(cast) else { return target };
+    let count = match target {
+        Target::One => 1,
+        Target::Some(count) => count,
+        Target::Minority => ((own - 1) / 2).max(1),
+        Target::Majority => own / 2 + 1,
+        _ => return target,
+    };
+    among(count, Target::Group(PLAIN_GROUP.into()))
+}
+
+fn own_servers(cast: &Cast) -> Option<u32> {
+    let own = cast.names.groups.iter().filter(|group| *group == PLAIN_GROUP).count() as u32;
+    (cast.main_nodes.is_some() && (1..cast.size).contains(&own)).then_some(own)
+}
+
+fn among_all(words: &[&str], cast: &Cast) -> Result<Option<Target>, ParseError> {
+    let is_filler = |word: &&str| ["the", "of", "random"].contains(word);
     let is_unit = |word: &&str| ["node", "nodes", "instance", "instances"].contains(word);
     let is_own = |word: &&str| cast.names.groups.iter().any(|group| group == word);
     let kept: Vec<&str> = words.iter().copied().filter(|word| !is_filler(word) || is_own(word)).collect();
@@ -47,7 +73,7 @@ pub(super) fn read(words: &[&str], cast: &Cast) -> Result<Option<Target>, ParseE
         ["node" | "nodes", first, ..] if first.parse::<usize>().is_ok() => return Err(numbered(first, cast)),
         ["node" | "nodes", ref names @ ..] if !names.is_empty() => nodes(names, cast)?,
         [ref rest @ .., unit] if is_unit(&unit) && !is_own(&unit) && !rest.is_empty() => {
-            return read(rest, cast);
+            return among_all(rest, cast);
         }
         ["not", ref role @ ..] => match only_reading(role, cast)?.pool {
             Target::Role(role) => Target::NotRole(role),
@@ -87,7 +113,7 @@ fn count(word: &str) -> Option<u32> {
 fn share_of(share: Ratio, name: &[&str], cast: &Cast) -> Result<Target, ParseError> {
     let count = |all: usize| ((share.get() * all as f64).round() as u32).max(1);
     if name.is_empty() && !cast.has_parts {
-        return Ok(Target::Some(count(cast.size as usize)));
+        return Ok(Target::Some(count(own_servers(cast).unwrap_or(cast.size) as usize)));
     }
     match only_reading(name, cast)?.pool {
         Target::Group(group) => {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sim_core::faults::{Fault, PartitionShape, PlannedFault, Trigger};
+use sim_core::faults::{Fault, FaultKind, PartitionShape, PlannedFault, Trigger};
 use sim_core::records::Record;
 use sim_core::{Distribution, Peer, Ratio, SimDuration, Target};
 
@@ -34,6 +34,8 @@ pub(crate) enum Part<'a> {
 struct Head {
     verb: &'static str,
     whom: String,
+    /// The words of a partition that are neither its target nor its share.
+    shape: String,
     amount: String,
 }
 
@@ -61,6 +63,9 @@ impl<'a> FaultLines<'a> {
         self.line(fault)?;
         let head = match part {
             Part::Whom(whom) => Head { whom: whom.into(), ..self.head(fault)? },
+            Part::Amount(share) if fault.fault.kind() == FaultKind::Partition => {
+                Head { amount: format!("dropping {share}"), ..self.head(fault)? }
+            }
             Part::Amount(amount) => Head { amount: amount.into(), ..self.head(fault)? },
         };
         Some(joined(&head, &times(fault)?))
@@ -104,7 +109,7 @@ impl<'a> FaultLines<'a> {
     fn head(&self, planned: &PlannedFault) -> Option<Head> {
         let Fault::Partition { shape, clients, share, .. } = &planned.fault else {
             let (verb, amount) = verbs::write(&planned.fault)?;
-            return Some(Head { verb, whom: self.whom(&planned.target)?, amount });
+            return Some(Head { verb, whom: self.whom(&planned.target)?, shape: String::new(), amount });
         };
         let sides =
             |groups: &[Vec<String>]| groups.iter().map(|side| side.join(" ")).collect::<Vec<_>>().join(" | ");
@@ -113,16 +118,11 @@ impl<'a> FaultLines<'a> {
             _ if !planned.fault.needs_targets() && planned.target == Target::One => String::new(),
             _ => self.whom(&planned.target)?,
         };
-        let options = [
-            name_in(&SHAPES, shape).map(String::from),
-            (*share != Ratio::ONE).then(|| share.to_string()),
-            clients.then(|| "with clients".into()),
-        ];
-        Some(Head {
-            verb: "partition",
-            whom,
-            amount: options.into_iter().flatten().collect::<Vec<_>>().join(" "),
-        })
+        let shape =
+            Vec::from_iter(name_in(&SHAPES, shape).into_iter().chain(clients.then_some("with clients")))
+                .join(" ");
+        let amount = if *share == Ratio::ONE { String::new() } else { format!("dropping {share}") };
+        Some(Head { verb: "partition", whom, shape, amount })
     }
 
     /// Returns the shortest words that mean the target.
@@ -146,9 +146,13 @@ impl<'a> FaultLines<'a> {
             Target::NotRole(_) => "not".into(),
             _ => "all".into(),
         };
+        let is_noun = !self.cast.has_parts && !matches!(target.pool(), Target::Zone(_));
+        let plural = if is_noun && matches!(target, Target::Among(2.., _)) { "s" } else { "" };
         let kinds = ["role", "group", "zone"].map(|kind| format!("{count} {kind} {name}"));
-        let forms = [name.clone(), format!("{name}s"), format!("{count} {name}"), format!("node {name}")];
-        forms.into_iter().chain(kinds).find(|form| {
+        let forms =
+            [name.clone(), format!("{name}s"), format!("{count} {name}{plural}"), format!("node {name}")];
+        let others = [format!("{count} node{plural}"), format!("any {name}")];
+        forms.into_iter().chain(others).chain(kinds).find(|form| {
             let words: Vec<&str> = form.split(' ').collect();
             whom::read(&words, &self.cast).is_ok_and(|found| found.as_ref() == Some(target))
         })
@@ -177,8 +181,8 @@ fn with_sides(fault: &Fault, index: usize, record: &Record) -> Fault {
     fault
 }
 
-fn joined(Head { verb, whom, amount }: &Head, times: &str) -> String {
-    [verb, whom.as_str(), amount, times]
+fn joined(Head { verb, whom, shape, amount }: &Head, times: &str) -> String {
+    [verb, whom.as_str(), shape, amount, times]
         .into_iter()
         .filter(|part| !part.is_empty())
         .collect::<Vec<_>>()
