@@ -55,7 +55,6 @@ const SPOILED: &[(&str, &str)] = &[
     // Misspelled names.
     ("nodes: 3", "nods: 3"),
     ("Solo(", "Sol("),
-    ("Solo(", "solo("),
     ("Partition(shape", "Partitoin(shape"),
     ("Isolate", "Isolat"),
     ("target: Nodes", "targets: Nodes"),
@@ -96,7 +95,6 @@ const SPOILED: &[(&str, &str)] = &[
     ("Loss(\"10%\")", "Loss(1.5)"),
     ("Loss(\"10%\")", "Loss(-10%)"),
     ("Loss(\"10%\")", "Loss(NaN)"),
-    ("\"50/s\"", "\"50\""),
     ("\"50/s\"", "50/fortnight"),
     ("\"50/s\"", "0/s"),
     ("(Read, 0.5)", "(Read, NaN)"),

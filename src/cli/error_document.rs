@@ -93,6 +93,9 @@ impl ErrorDetails {
             ScenarioError::NotFound { nearest, .. } | ScenarioError::NoTag { nearest, .. } => {
                 Some(ErrorDetails { help: nearest.as_deref().map(did_you_mean), ..self })
             }
+            ScenarioError::Word { meant, .. } => {
+                Some(ErrorDetails { help: meant.as_deref().map(did_you_mean), ..self })
+            }
             _ => None,
         }
     }

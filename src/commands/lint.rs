@@ -49,8 +49,8 @@ pub fn lint(args: &LintArgs) -> Result<ExitCode, CliError> {
                 documents.push(json!({ "file": file, "valid": true, "scenario_hash": hash, "notes": notes }));
             }
             Err(error) => {
-                let text =
-                    usage_errors::with_typo_hint(&error.to_string()) + &super::mistakes::in_file(&error);
+                let text = usage_errors::with_typo_hint(&error.to_string())
+                    + &super::shell::mistakes::in_file(&error);
                 let error = anyhow::Error::from(error);
                 say!("squall: {text}");
                 let details = ErrorDetails::of(&error, &text).to_json();

@@ -18,7 +18,6 @@ pub(crate) mod limits;
 pub(crate) mod lint;
 pub(crate) mod list;
 pub(crate) mod merge;
-mod mistakes;
 pub(crate) mod new;
 pub(crate) mod play;
 pub(crate) mod replay;
@@ -79,7 +78,8 @@ fn run_command() -> ExitCode {
         Ok(Ok(_)) if lacks_files => ExitCode::from(2),
         Ok(Ok(code)) => code,
         Ok(Err(error)) => error.report_with(
-            &std::panic::catch_unwind(AssertUnwindSafe(|| mistakes::after(&error))).unwrap_or_default(),
+            &std::panic::catch_unwind(AssertUnwindSafe(|| shell::mistakes::after(&error)))
+                .unwrap_or_default(),
         ),
         Err(panic) => report_panic(&panic_message(&*panic)),
     };

@@ -319,7 +319,7 @@ fn names_are_understood_or_the_nearest_is_named() {
     let dir = &crate::common::folder("no-run").display().to_string();
     for (arguments, told) in [
         (&["run", "raft/Healthy"][..], "did you mean \"raft/healthy\"?"),
-        (&["run", "RAFT"], "\"RAFT\" is a group of"),
+        (&["run", "CACHE"], "\"CACHE\" is a group of"),
         (&["show", "healthy"], "/healthy\"?"),
         (&["run", dir], "is a directory"),
         (&["report", dir], "has no record.json"),

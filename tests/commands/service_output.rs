@@ -44,7 +44,7 @@ fn stories_name_routes_and_services() {
 fn a_deadlock_is_a_key_moment_and_its_diagnosis_says_who_waits() {
     let steps = r#"[Hold(pool: "db", steps: [Wait("20ms"), Hold(pool: "db", steps: [Wait("1ms")])])]"#;
     let (file, twice) = (graph("deadlock").0, format!("model.Service.services.api.routes.checkout={steps}"));
-    let text = out(&squall(&["run", &file, "--set", &twice]));
+    let text = out(&squall(&["run", &file, "--set", &twice, "--all"]));
     assert!(text.contains("the requests that wait for api/db are in a deadlock"), "{text}");
     assert!(row(&text, "api/db")[5].starts_with("at "), "{text}");
     let story = out(&squall(&["diagnose", &file, "--set", &twice]));
@@ -55,7 +55,7 @@ fn a_deadlock_is_a_key_moment_and_its_diagnosis_says_who_waits() {
 fn a_run_lists_and_charts_subscriptions_and_pools() {
     let (file, dir) = graph("tables");
     let dir = dir.join("out");
-    let run = squall(&["run", &file, "--out", dir.to_str().expect("a path")]);
+    let run = squall(&["run", &file, "--all", "--out", dir.to_str().expect("a path")]);
     let text = out(&run) + &err(&run);
     assert_eq!(row(&text, "api/db")[1..3], ["2", "2"], "the pool has 2 units, and both were in use");
     let lag: u64 = row(&text, "orders/billing")[5].parse().expect("the highest lag");

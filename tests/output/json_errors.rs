@@ -17,7 +17,8 @@ fn error_of(arguments: &[&str]) -> Value {
     assert!(err(&output).contains(text), "{error}\n{}", err(&output));
     // The usage line of clap repeats the flags that were given.
     if !text.contains("Usage:") {
-        assert_eq!(err(&output), err(&plain));
+        // So does the command to paste.
+        assert_eq!(err(&output).replace(" --json", ""), err(&plain));
     }
     error.clone()
 }

@@ -134,8 +134,12 @@ fn a_kill_and_a_power_loss_read_differently() {
     std::fs::remove_file(dir.join("run.capsule")).unwrap();
     squall(&["report", dir.to_str().unwrap()]);
     let report = std::fs::read_to_string(dir.join("report.html")).unwrap();
+    for part in ["n1 is killed", "n1 loses power", "kill n1 at 300ms for 50ms", "crash n1 at 600ms for 50ms"]
+    {
+        assert!(run.contains(part), "{part}: {run}");
+    }
     for part in ["n1 is killed", "n1 loses power", "n1 (kill)", "n1 (power loss)"] {
-        assert!(run.contains(part) && report.contains(part), "{part}: {run}");
+        assert!(report.contains(part), "{part}");
     }
     let replay = output("two-crashes", "replay", &scenario, &[]);
     assert!(replay.contains("n1 (kill)") && replay.contains("n1 (power loss)"), "{replay:.900}");

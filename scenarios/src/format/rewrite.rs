@@ -35,7 +35,8 @@ pub fn rewrite(
     let document =
         if is_scenario { short_forms::parse(text, name) } else { Document::parse(text, name, shape, &[]) }?;
     let comment = document.opening_comment();
-    let mut data = if is_scenario { of_scenario(document.root()) } else { Data::of(document.root(), shape) };
+    let mut data =
+        if is_scenario { of_scenario(document.root(), notation) } else { Data::of(document.root(), shape) };
     Ok(match notation {
         Notation::Ron => document.to_ron().into_owned(),
         Notation::Yaml => {
@@ -53,9 +54,11 @@ pub fn rewrite(
     })
 }
 
-fn of_scenario(root: &Node) -> Data {
+/// YAML is for people, so it gets the short forms. JSON is for programs, so its fields stay in their places.
+fn of_scenario(root: &Node, notation: Notation) -> Data {
     let model = root.field("model").and_then(Node::name).unwrap_or_default();
-    let Kind::Record(_, fields) = short_forms::shortened(root.clone()).kind else {
+    let tree = if notation == Notation::Yaml { short_forms::shortened(root.clone()) } else { root.clone() };
+    let Kind::Record(_, fields) = tree.kind else {
         return Data::Mapping(Vec::new());
     };
     let entry = |(key, value): (crate::syntax::Name, Node)| {

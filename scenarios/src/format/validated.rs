@@ -304,6 +304,15 @@ fn read(
         let written = read(name, text, arrivals, &[]).map(|plain| plain.checks).unwrap_or_default();
         scenario.checks.retain(|check| check.fits(&model) || !written.contains(check));
     }
+    if !overrides.is_empty() && !scenario.demonstrates.is_empty() {
+        // A change may take away what the skipped checks of the scenario as written need.
+        let is_skipped =
+            |wrong: &Diagnostic| wrong.path.starts_with("demonstrates") && !wrong.is_in_override();
+        match valid(&document, scenario.clone()) {
+            Err(wrong) if is_skipped(&wrong) => scenario.demonstrates.clear(),
+            checked => return checked,
+        }
+    }
     valid(&document, scenario)
 }
 

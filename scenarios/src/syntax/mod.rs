@@ -40,6 +40,7 @@ pub use path::{Step, keyed, path_steps};
 pub(crate) use path::{path_text, steps_of};
 pub(crate) use print::brief;
 pub use spellings::spelling_of;
+pub(crate) use spellings::translate;
 pub use tree::{Kind, Name, Node, Source, SourceSpan};
 pub(crate) use variants::variants;
 

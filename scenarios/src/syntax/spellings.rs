@@ -18,7 +18,7 @@ pub fn spelling_of(field: &Member) -> Option<Spelling> {
 }
 
 /// Returns the value of `field` in Squall's spelling, if `node` has it in the product's.
-pub(super) fn translate(node: &Node, field: &Member) -> Option<Kind> {
+pub(crate) fn translate(node: &Node, field: &Member) -> Option<Kind> {
     let spelling = spelling_of(field)?;
     let node = match &node.kind {
         Kind::Tuple(Some(name), items) if name.text == "Some" && items.len() == 1 => &items[0],

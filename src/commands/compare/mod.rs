@@ -126,7 +126,10 @@ pub fn compare(args: &CompareArgs) -> Result<ExitCode, CliError> {
     Ok(exit_code(&findings))
 }
 
-pub(super) fn study(args: &CompareArgs, on_completion: &dyn Fn(Completion<'_>)) -> Result<Study, CliError> {
+pub(in crate::commands) fn study(
+    args: &CompareArgs,
+    on_completion: &dyn Fn(Completion<'_>),
+) -> Result<Study, CliError> {
     let request = args.options.request(args.scenarios.clone(), args.overrides.set.clone())?;
     let request = Request { shard: args.shard, is_for_review: args.markdown.is_some(), ..request };
     Ok(Study::new(request, on_completion)?)

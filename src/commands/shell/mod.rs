@@ -2,4 +2,5 @@
 
 pub(crate) mod completions;
 pub(super) mod man;
+pub(super) mod mistakes;
 pub(crate) mod schema;

@@ -85,7 +85,10 @@ pub fn sweep(args: &SweepArgs) -> Result<ExitCode, CliError> {
     Ok(exit_code(&findings))
 }
 
-pub(super) fn study(args: &SweepArgs, on_completion: &dyn Fn(Completion<'_>)) -> Result<Study, CliError> {
+pub(in crate::commands) fn study(
+    args: &SweepArgs,
+    on_completion: &dyn Fn(Completion<'_>),
+) -> Result<Study, CliError> {
     let request = args.options.request(args.scenario.scenario.clone(), args.scenario.overrides.set.clone());
     Ok(Study::new(Request { shard: args.shard, ..request }, on_completion)?)
 }

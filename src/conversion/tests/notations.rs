@@ -203,7 +203,8 @@ fn the_schema_has_descriptions_defaults_and_old_names() {
     let heartbeat = &schema["definitions"]["Raft"]["properties"]["heartbeat"];
     assert_eq!(heartbeat["default"], "50ms");
     assert!(heartbeat["description"].as_str().is_some_and(|text| text.contains("heartbeats")));
-    assert_eq!(schema["required"], json!(["model", "run"]));
+    assert_eq!(schema["anyOf"], json!([{"required": ["model"]}, {"required": ["services"]}]));
+    assert!(schema["properties"]["nodes"]["description"].is_string());
     assert_eq!(schema["properties"]["about"]["doNotSuggest"], true);
     assert_eq!(FileKind::Requirements.json_schema()["properties"]["zone_rtt"]["default"], "1ms");
 }

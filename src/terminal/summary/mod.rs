@@ -44,9 +44,9 @@ enum Cut {
     PassedChecks,
     LesserMetrics,
     Calls,
-    Story,
     Hints,
     LaterMoments,
+    Story,
 }
 
 /// The blocks that are slow to make.
@@ -67,7 +67,7 @@ pub fn summary(loaded: &ValidScenario, outcome: &Outcome, options: &SummaryOptio
         steady: metrics::steady(outcome),
     };
     let mut text = String::new();
-    for cut in [Nothing, Marks, LaterFaults, PassedChecks, LesserMetrics, Calls, Story, Hints, LaterMoments] {
+    for cut in [Nothing, Marks, LaterFaults, PassedChecks, LesserMetrics, Calls, Hints, LaterMoments, Story] {
         text = screen(loaded, outcome, options, &blocks, cut).to_string();
         // A program's author needs all that its run tells.
         if options.all_metrics

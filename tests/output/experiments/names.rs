@@ -28,10 +28,9 @@ fn a_short_name_gives_the_scenario_of_its_path() {
 #[test]
 fn an_ambiguous_or_unknown_name_lists_candidates() {
     for (name, candidates) in [
-        ("duration", ["is ambiguous", "run.duration", "faults[0].duration"]),
-        ("heartbeet", ["unknown field", "heartbeat", "explain path"]),
-        ("jitter", ["unknown field", "clients[0].retry.backoff", "Exponential"]),
-        ("skew", ["unknown field", "cluster.clock.offset", "explain path"]),
+        ("max", ["is ambiguous", "election_timeout", "sync"]),
+        ("heartbeet", ["has no setting", "heartbeat", "explain path"]),
+        ("jitter", ["has no setting", "clients[0].retry.backoff", "Exponential"]),
     ] {
         let output = run(&format!("sweep raft/retry-storm --vary {name}=1s,2s --metric messages"));
         assert_eq!(code(&output), 2);

@@ -168,7 +168,7 @@ mod tests {
             ("p99 >= 0ms", "no run can fail"),
             ("p99 < 1h", "no run can fail"),
             ("errors < 0", "no run can meet"),
-            ("errors = 0", "expected a bound"),
+            ("errors = 3", "expected a bound"),
             ("p99 < 5%", "not a share"),
             ("detection_time < 1s", "Raft does not measure that"),
             ("latncy < 1s", "did you mean \"latency\"?"),

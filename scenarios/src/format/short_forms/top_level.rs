@@ -1,13 +1,13 @@
 //! The keys at the top of a file that are no fields of a scenario. Each means what it means after `--set`.
 
-use sim_core::types::describe::Shape;
+use sim_core::types::describe::{Member, Shape};
 
 use super::common::{self, Change, Word};
 use super::{other_names, services};
 use crate::format::library;
 use crate::format::schema::load::has_entry_points;
 use crate::format::schema::{DEFAULT_NETWORK, FILE_SHAPE, registry};
-use crate::syntax::{Document, Kind, Name, Node, ParseError, Step, path_text, steps_of};
+use crate::syntax::{Document, Kind, Name, Node, ParseError, Step, path_text, steps_of, translate};
 
 /// The records whose fields may stand at the top, after those of the model. An earlier one wins.
 const HOMES: [&str; 11] = [
@@ -29,6 +29,12 @@ const DEFAULT_DURATION: &str = r#""30s""#;
 fn shape_at(path: &str) -> Shape {
     let member = |shape: Shape, name| Some(shape.member(name)?.shape);
     path.split('.').try_fold(FILE_SHAPE, member).unwrap_or(Shape::NOTHING)
+}
+
+fn field_at(path: &[Step]) -> Option<Member> {
+    let path = path_text(path).replace("[0]", "");
+    let (record, name) = path.rsplit_once('.')?;
+    shape_at(record).member(name)
 }
 
 /// Returns the path of each record whose fields may stand at the top of a file of this model, with its shape.
@@ -84,7 +90,10 @@ pub(super) fn lift(document: &mut Document) -> Result<(), ParseError> {
         refuse_repeated(document.root(), &name)?;
         let locate = |wrong: ParseError| wrong.within(&name.text);
         let (path, shape) = place_of(document.root(), &model, &name.text);
-        let value = document.shaped(value, shape).map_err(locate)?;
+        let value = match path.as_deref().and_then(field_at).and_then(|field| translate(&value, &field)) {
+            Some(kind) => Node { kind, ..value },
+            None => document.shaped(value, shape).map_err(locate)?,
+        };
         match path {
             Some(path) => put(document.root_mut(), &path, value).map_err(locate)?,
             None => push(document.root_mut(), name, value),

@@ -1,3 +1,5 @@
+//! Tests that lines read as their long forms, and print as they read.
+
 use sim_core::faults::PlannedFault;
 
 use super::{FaultLines, VERBS};

@@ -11,10 +11,10 @@ use scenarios::format::input::{self, STDIN};
 use scenarios::resolve::load;
 use scenarios::syntax::Diagnostic;
 
-use super::{compare, limits, sweep};
 use crate::cli::error::CliError;
 use crate::cli::signals::quietly;
 use crate::cli::{Cli, Command, grammar};
+use crate::commands::{compare, limits, sweep};
 
 /// Most mistakes that one command reports.
 const MISTAKES_MAX: usize = 10;
@@ -52,7 +52,10 @@ pub fn after(first: &CliError) -> String {
         // A correction that leads to another error in its word was no good.
         let is_same_word =
             next.as_ref().is_some_and(|next| next.meant.is_none() && words.place_of(next) == Some(place));
-        if words.look_up.is_none() && next.is_none() || next.is_some() && !is_same_word {
+        // A name may be of a setting that a dropped override would have made.
+        let is_knock_on = words.look_up.is_some()
+            && next.as_ref().is_none_or(|next| next.line.is_some() && next.meant.is_none());
+        if !is_knock_on && !is_same_word {
             text += &format!("\nsquall: {error}{}", error.of_scenario().map(in_file).unwrap_or_default());
         }
     }
@@ -60,7 +63,7 @@ pub fn after(first: &CliError) -> String {
 }
 
 /// Returns the later mistakes of the file that has this one.
-pub(super) fn in_file(error: &ScenarioError) -> String {
+pub fn in_file(error: &ScenarioError) -> String {
     let ScenarioError::Invalid(first) = error else { return String::new() };
     let text = input::read(&first.file).ok().filter(|_| first.file != STDIN);
     let is_first =
