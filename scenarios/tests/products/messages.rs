@@ -20,8 +20,8 @@ fn a_products_spelling_or_unit_gets_a_hint() {
         ("Kafka(min.insync.replicas: 2)", None, "write `min_insync_replicas`"),
         ("Etcd(pre_vote: true, election-timeout: 500)", None, "write `election_timeout`"),
         ("Kafka()", Some("model.Kafka.min.insync.replicas=1"), "did you mean `min_insync_replicas`?"),
-        (r#"Etcd(election_timeout: "1s")"#, None, "milliseconds"),
-        ("Patroni(ttl: 30s)", None, "seconds"),
+        (r#"Etcd(election_timeout: "1500us")"#, None, "milliseconds"),
+        ("Patroni(ttl: 1500ms)", None, "seconds"),
     ] {
         let error = load(model, "", set.as_slice()).expect_err(model);
         assert!(error.contains(hint), "{error}");

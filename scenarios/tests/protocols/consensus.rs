@@ -14,7 +14,9 @@ fn outcome(name: &str, set: &[&str], seed: u64) -> Outcome {
 #[test]
 fn a_chain_takes_94_ms_for_an_update_and_7_ms_for_a_query() {
     for seed in 1..=3 {
-        let record = outcome("chain/healthy", &[], seed).record;
+        // The paper's client sends each update to the head. Its period stays that of the queries.
+        let to_head = ["clients[0].routing=Node(0)", "clients[0].load=Closed(think: Fixed(106ms))"];
+        let record = outcome("chain/healthy", &to_head, seed).record;
         let entries = &record.history.entries;
         assert!(entries.len() > 100, "{} operations", entries.len());
         for entry in entries {
