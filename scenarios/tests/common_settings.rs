@@ -123,6 +123,18 @@ fn hash(text: &str) -> String {
 }
 
 #[test]
+fn a_file_may_state_only_the_name_of_a_model() {
+    for healthy in scenarios::format::library::names() {
+        let Some(model) = healthy.strip_suffix("/healthy").filter(|model| *model != "service") else {
+            continue;
+        };
+        let loaded = ValidScenario::parse("a.yaml", &format!("model: {model}"), &[]);
+        assert!(loaded.is_ok(), "{model}: {}", loaded.expect_err("an error"));
+    }
+    assert_ne!(hash("model: swim\nperiod: 2s"), hash("model: swim"));
+}
+
+#[test]
 fn a_short_file_is_its_long_form() {
     let short = "model: raft\nnodes: 5\nheartbeat: 50ms\nelection_timeout: 150ms to 300ms\nlatency: 5ms\nloss: 20%\n\
                  faults: [crash leader at 10s]\nduration: 20s\nchecks: [invariants]";
@@ -148,6 +160,7 @@ fn a_key_means_what_it_means_after_set() {
         ("pbft", "nodes", "7"),
         ("kafka", "replicas", "2"),
         ("kafka", "linger_ms", "20ms"),
+        ("kafka", "min.insync.replicas", "2"),
         ("zab", "timeout", "2s"),
         ("raft", "packet_loss", "1%"),
         ("raft", "keys", "3"),

@@ -5,6 +5,7 @@
 
 use sim_core::types::describe::Shape;
 
+use crate::format::schema::{FILE_SHAPE, ModelSpec};
 use crate::syntax::Document;
 
 /// Name and contents of each library scenario, sorted by name.
@@ -86,6 +87,11 @@ pub fn nodes(name: &str) -> Option<u32> {
         .field("nodes")?
         .read()
         .ok()
+}
+
+/// Returns the model of a library scenario, with its settings.
+pub(crate) fn model(name: &str) -> Option<ModelSpec> {
+    Document::parse(text(name)?, name, FILE_SHAPE, &[]).ok()?.field("model")?.read().ok()
 }
 
 /// Returns all tags used in the library, sorted.

@@ -190,14 +190,8 @@ impl Target {
         let all_nodes = || system.clone().map(Peer::node).filter(|node| !is_sidecar(*node));
         let count = || all_nodes().count() as u32;
         let with_users = || (0..system.end).map(Peer::node);
-        let at_random = |count: u32, rng: &mut Rng| {
-            let mut all: Vec<Peer> = all_nodes().collect();
-            rng.shuffle(&mut all);
-            all.truncate(count as usize);
-            all.sort_unstable();
-            all
-        };
-        let mut found = match self.pool() {
+        let at_random = |count: u32, rng: &mut Rng| some_of(all_nodes().collect(), count, rng);
+        let found = match self.pool() {
             Target::One => at_random(1, rng),
             Target::Some(count) => at_random(*count, rng),
             Target::Minority => at_random(count().saturating_sub(1) / 2, rng),
@@ -242,13 +236,16 @@ impl Target {
             Target::Clients => (0..names.clients).map(Peer::client).collect(),
             Target::Among(..) => unreachable!("validation refuses a nested `Among`"),
         };
-        if let Target::Among(count, _) = self {
-            rng.shuffle(&mut found);
-            found.truncate(*count as usize);
-            found.sort_unstable();
-        }
-        found
+        if let Target::Among(count, _) = self { some_of(found, *count, rng) } else { found }
     }
+}
+
+/// Draws `count` of the peers, and returns them in order.
+fn some_of(mut peers: Vec<Peer>, count: u32, rng: &mut Rng) -> Vec<Peer> {
+    rng.shuffle(&mut peers);
+    peers.truncate(count as usize);
+    peers.sort_unstable();
+    peers
 }
 
 /// Formats an error for an unknown name, listing the known names.

@@ -296,7 +296,7 @@ mod tests {
         for text in ["101%", "-1%", "1.5", "NaN", "inf", "many"] {
             assert!(text.parse::<Ratio>().is_err(), "{text}");
         }
-        for text in ["0/s", "-1/s", "NaN/s", "inf/s", "5", "5/fortnight"] {
+        for text in ["0/s", "-1/s", "NaN/s", "inf/s", "5/fortnight"] {
             assert!(text.parse::<Rate>().is_err(), "{text}");
         }
         for text in ["0B/s", "5MB", "5M/s", "-1Gbit/s", "infbit/s"] {

@@ -35,6 +35,8 @@ struct Words {
     all: Vec<String>,
     /// The command that lists the choices for a word that had no correction.
     look_up: Option<String>,
+    /// Whether a dropped override had a value with fields.
+    lost_fields: bool,
 }
 
 /// Returns the text that follows the error `first`: the later mistakes, and a command to paste.
@@ -44,7 +46,7 @@ pub fn after(first: &CliError) -> String {
         return String::new();
     };
     let mut text = in_file(first);
-    let (mut words, mut next) = (Words { all, look_up: None }, Mistake::of(first));
+    let (mut words, mut next) = (Words { all, look_up: None, lost_fields: false }, Mistake::of(first));
     for _ in 0..MISTAKES_MAX {
         let Some(place) = next.as_ref().and_then(|mistake| words.repair(mistake)) else { break };
         let Err(error) = check(&words.all) else { return text + "\n" + &words.advice() };
@@ -54,7 +56,9 @@ pub fn after(first: &CliError) -> String {
             next.as_ref().is_some_and(|next| next.meant.is_none() && words.place_of(next) == Some(place));
         // A name may be of a setting that a dropped override would have made.
         let is_knock_on = words.look_up.is_some()
-            && next.as_ref().is_none_or(|next| next.line.is_some() && next.meant.is_none());
+            && next
+                .as_ref()
+                .is_none_or(|next| next.line.is_some() && (next.meant.is_none() || words.lost_fields));
         if !is_knock_on && !is_same_word {
             text += &format!("\nsquall: {error}{}", error.of_scenario().map(in_file).unwrap_or_default());
         }
@@ -157,6 +161,7 @@ impl Words {
         if mistake.line.is_none() && option < index && !others.is_empty() {
             self.all[index] = others.join(",");
         } else if self.all[option].starts_with("--") {
+            self.lost_fields |= self.all[index].contains(['(', '{']);
             self.all.drain(option..=index);
         } else {
             return None;

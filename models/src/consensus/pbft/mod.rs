@@ -86,7 +86,7 @@ impl Model for Pbft {
 
     const SETTINGS: &'static [CommonSetting] = &[
         CommonSetting::Nodes("replicas"),
-        CommonSetting::FollowsNodes("f", |_, [_, new]| new.saturating_sub(1) / 3),
+        CommonSetting::FollowsNodes("f", |_, [_, new]| (new.saturating_sub(1) / 3).max(1)),
     ];
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {

@@ -6,8 +6,11 @@ use super::common::{self, Change, Word};
 use super::{other_names, services};
 use crate::format::library;
 use crate::format::schema::load::has_entry_points;
-use crate::format::schema::{DEFAULT_NETWORK, FILE_SHAPE, registry};
-use crate::syntax::{Document, Kind, Name, Node, ParseError, Step, path_text, steps_of, translate};
+use crate::format::schema::{DEFAULT_NETWORK, FILE_SHAPE, ModelSpec, registry};
+use crate::syntax::write::children;
+use crate::syntax::{
+    Document, Kind, Name, Node, ParseError, Step, path_text, read_node, steps_of, translate,
+};
 
 /// The records whose fields may stand at the top, after those of the model. An earlier one wins.
 const HOMES: [&str; 11] = [
@@ -71,6 +74,7 @@ fn take_fields(root: &mut Node, is_meant: impl Fn(&str, &Node) -> bool) -> Vec<(
 /// clients stay, in a form that needs no shape.
 pub(super) fn lift(document: &mut Document) -> Result<(), ParseError> {
     imply_model(document.root_mut())?;
+    complete_model(document.root_mut());
     open_clients(document)?;
     let model = model_name(document.root());
     let mut keys = take_fields(document.root_mut(), |name, _| FILE_SHAPE.member(name).is_none());
@@ -80,7 +84,9 @@ pub(super) fn lift(document: &mut Document) -> Result<(), ParseError> {
         let own = shape_at(&format!("model.{model}"));
         let is_known = Word::of(&name.text).is_some();
         let meaning = other_names::meaning(own, &name.text, value.scalar().unwrap_or_default());
-        if let Some(meaning) = meaning.filter(|_| !is_known) {
+        // `min.insync.replicas` is a field, though it ends in a common setting.
+        let is_dotted_field = |field: &str| name.text.contains('.') && own.member(field).is_some();
+        if let Some(meaning) = meaning.filter(|meaning| !is_known || is_dotted_field(&meaning.name)) {
             meaning
                 .choice(value.scalar().unwrap_or_default())
                 .into_iter()
@@ -190,7 +196,7 @@ fn imply_model(root: &mut Node) -> Result<(), ParseError> {
     };
     let is_container = |service: &Node| service.field("image").or(service.field("build")).is_some();
     let graphs = registry::models().entries.iter().find(|model| has_entry_points(model.name));
-    let Some(model) = graphs.filter(|_| !crate::syntax::write::children(services).any(is_container)) else {
+    let Some(model) = graphs.filter(|_| !children(services).any(is_container)) else {
         let advice =
             "this is no scenario; for a Compose file, write one with `squall new app.yaml --from FILE`";
         return Err(ParseError::new(advice).at(services.head()).within("services"));
@@ -198,6 +204,20 @@ fn imply_model(root: &mut Node) -> Result<(), ParseError> {
     let model = Node::built(&format!("{}()", model.name), services.head());
     root.set("model", model);
     Ok(())
+}
+
+/// A model that cannot do without settings has those of its healthy scenario, if the file states only its name.
+fn complete_model(root: &mut Node) {
+    let (name, span) = (model_name(root), root.head());
+    let is_bare = root.field("model").is_some_and(|model| children(model).next().is_none());
+    if is_bare
+        && !has_entry_points(&name)
+        && let Some(healthy) = library::healthy(&name)
+        && read_node::<ModelSpec>(&Node::built(&format!("{name}()"), span)).is_none()
+        && let Some(model) = library::model(healthy)
+    {
+        root.set("model", Node::of(&model, span));
+    }
 }
 
 fn put(root: &mut Node, path: &[Step], value: Node) -> Result<(), ParseError> {
