@@ -160,7 +160,7 @@ fn a_key_means_what_it_means_after_set() {
         ("pbft", "nodes", "7"),
         ("kafka", "replicas", "2"),
         ("kafka", "linger_ms", "20ms"),
-        ("kafka", "min.insync.replicas", "2"),
+        ("kafka", "min.insync.replicas", "1"),
         ("zab", "timeout", "2s"),
         ("raft", "packet_loss", "1%"),
         ("raft", "keys", "3"),

@@ -114,8 +114,7 @@ impl Expansion {
         }
         let model = self.valid.scenario.model.name();
         let own = short_forms::homes(model).next().map_or(Shape::NOTHING, |(_, shape)| shape);
-        let meaning =
-            other_names::meaning(own, name, value).filter(|_| word.is_none() && !line.contains("+="));
+        let meaning = other_names::meaning(own, name, value).filter(|_| !line.contains("+="));
         if let Some(meaning) = &meaning
             && Word::of(&meaning.name).is_none()
         {

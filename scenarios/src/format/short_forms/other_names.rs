@@ -22,17 +22,22 @@ impl Meaning {
     }
 }
 
-/// Returns the meaning of `name=value` for a model with these settings, unless the name is that of one of its fields.
+/// Returns the meaning of `name=value` for a model with these settings, unless it names a field or a common setting.
 pub(crate) fn meaning(model: Shape, name: &str, value: &str) -> Option<Meaning> {
     let plain = |name: String| Meaning { name, switch: None };
     if name == "reads" && value.ends_with('%') {
         return Some(plain(Word::ReadShare.name().into()));
     }
-    if model.member(name).is_some() {
+    let word = Word::of(name);
+    if model.member(name).is_some() || matches!(word, Some(("", _))) {
         return None;
     }
     if let Some(field) = model.members().iter().find(|field| letters(field.name) == letters(name)) {
         return Some(plain(field.name.into()));
+    }
+    // Only now, because a field such as `min.insync.replicas` ends in a common setting.
+    if word.is_some() {
+        return None;
     }
     let (scope, last) = name.split_at(name.rfind('.').map_or(0, |dot| dot + 1));
     SETTINGS.meanings_of(last).find_map(|target| {

@@ -82,11 +82,8 @@ pub(super) fn lift(document: &mut Document) -> Result<(), ParseError> {
     keys.sort_by_key(|(name, _)| (name.text.contains('.'), name.text != "topology"));
     for (mut name, mut value) in keys {
         let own = shape_at(&format!("model.{model}"));
-        let is_known = Word::of(&name.text).is_some();
         let meaning = other_names::meaning(own, &name.text, value.scalar().unwrap_or_default());
-        // `min.insync.replicas` is a field, though it ends in a common setting.
-        let is_dotted_field = |field: &str| name.text.contains('.') && own.member(field).is_some();
-        if let Some(meaning) = meaning.filter(|meaning| !is_known || is_dotted_field(&meaning.name)) {
+        if let Some(meaning) = meaning {
             meaning
                 .choice(value.scalar().unwrap_or_default())
                 .into_iter()
