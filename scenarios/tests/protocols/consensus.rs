@@ -180,7 +180,7 @@ fn a_pbft_client_needs_f_plus_1_replies_and_can_get_2f_plus_1() {
 fn pbft_rejects_impossible_sizes() {
     for (set, reason) in [
         ("replicas=1", "f + 1 = 2 to 100, found 1"),
-        ("replicas=101", " to 100, found 101"),
+        ("replicas=101", "f + 1 = 34 to 100, found 101"),
         ("quorum=1", "2 to 4, the number of replicas; found 1"),
         ("quorum=5", "2 to 4, the number of replicas; found 5"),
         ("replies=0", "1 to 4, the number of replicas; found 0"),
