@@ -33,6 +33,7 @@ def run(
     scenario: Scenario,
     *,
     set: Settings | None = None,
+    fault: Names | None = None,
     seed: int | None = None,
     puzzle: StrPath | None = None,
     solution: bool = False,
@@ -51,12 +52,12 @@ def run(
 ) -> Run:
     """Runs a scenario once. In a notebook, the result shows the player.
 
-        squall.run("raft/leader-crash", set={"cluster.nodes": 7}, seed=3)
+        squall.run("raft", set={"nodes": 7}, fault="crash leader at 5s for 2s", seed=3)
 
     Without `out`, the first use of the player or the time series repeats the run to write them.
     `squall run --help` describes the options.
     """
-    flags = options(json=True, set=overrides(set), seed=seed, puzzle=puzzle, solution=solution)
+    flags = options(json=True, set=overrides(set), fault=fault, seed=seed, puzzle=puzzle, solution=solution)
     flags += options(include_logs=include_logs)
     flags += _program_options(bin, allow_programs, env)
     command = Command.on(scenario, "run", flags + options(max_events=max_events, max_memory=max_memory))
@@ -74,6 +75,7 @@ def explore(
     scenario: Scenario,
     *,
     set: Settings | None = None,
+    fault: Names | None = None,
     seeds: Seeds | None = None,
     jobs: int | None = None,
     max_events: int | None = None,
@@ -90,7 +92,7 @@ def explore(
 
     `squall explore --help` describes the options.
     """
-    flags = options(seeds=seed_range(seeds)) + _campaign_options(set, jobs, max_events, max_memory)
+    flags = options(seeds=seed_range(seeds)) + _campaign_options(set, fault, jobs, max_events, max_memory)
     flags += _program_options(bin, allow_programs, env)
     return Exploration(*_campaign(Command.on(scenario, "explore", flags), out, progress))
 
@@ -99,6 +101,7 @@ def compare(
     *scenarios: Scenario,
     labels: Sequence[str] | None = None,
     set: Settings | None = None,
+    fault: Names | None = None,
     vary: Variations | None = None,
     change: Settings | None = None,
     bad_days: bool = False,
@@ -132,7 +135,8 @@ def compare(
     flags = options(vary=variations(vary), seeds=seed_range(seeds), metric=metric, require=require, gate=gate)
     flags += options(baseline=baseline, precision=precision, margin=margin, seeds_max=seeds_max)
     flags += options(change=overrides(change), bad_days=bad_days, markdown=markdown)
-    flags += options(junit=junit, slides=slides) + _campaign_options(set, jobs, max_events, max_memory)
+    flags += options(junit=junit, slides=slides)
+    flags += _campaign_options(set, fault, jobs, max_events, max_memory)
     flags += _program_options(bin, allow_programs, env)
     names = [operand(scenario) for scenario in scenarios if not isinstance(scenario, Mapping)]
     with temporary_folder() as work:
@@ -150,6 +154,7 @@ def sweep(
     *,
     vary: Variations,
     set: Settings | None = None,
+    fault: Names | None = None,
     seeds: Seeds | None = None,
     metric: Names | None = None,
     threshold: str | bool = False,
@@ -181,7 +186,8 @@ def sweep(
     flags = options(vary=variations(vary), seeds=seed_range(seeds), metric=metric, require=require, pareto=pareto)
     flags += options(minimize=minimize, maximize=maximize, latin=latin, design_seed=design_seed)
     flags += options(threshold=threshold, tolerance=tolerance)
-    flags += options(halving=halving, confirm=confirm) + _campaign_options(set, jobs, max_events, max_memory)
+    flags += options(halving=halving, confirm=confirm)
+    flags += _campaign_options(set, fault, jobs, max_events, max_memory)
     flags += _program_options(bin, allow_programs, env)
     return Sweep(*_campaign(Command.on(scenario, "sweep", flags), out, progress))
 
@@ -190,6 +196,7 @@ def hunt(
     scenario: Scenario,
     *,
     set: Settings | None = None,
+    fault: Names | None = None,
     runs: int | None = None,
     max_time: Duration | None = None,
     seed: int | None = None,
@@ -218,7 +225,8 @@ def hunt(
         raise TypeError("hunt() takes max_time or for_, not both")
     max_time = for_ if max_time is None else max_time
     flags = options(runs=runs, max_time=max_time, seed=seed, by=by, keep_settings=keep_settings)
-    flags += options(exhaustive=exhaustive, first=first) + _campaign_options(set, jobs, max_events, max_memory)
+    flags += options(exhaustive=exhaustive, first=first)
+    flags += _campaign_options(set, fault, jobs, max_events, max_memory)
     flags += _program_options(bin, allow_programs, env)
     result = Hunt(*_campaign(Command.on(scenario, "hunt", flags), out, progress))
     if out is None:
@@ -262,6 +270,7 @@ def capacity(
     scenario: Scenario,
     *,
     set: Settings | None = None,
+    fault: Names | None = None,
     require: Names | None = None,
     healthy: bool = False,
     seeds: Seeds | None = None,
@@ -281,7 +290,7 @@ def capacity(
     `squall capacity --help` describes the options.
     """
     flags = options(require=require, healthy=healthy, seeds=seed_range(seeds), out=out)
-    flags += _campaign_options(set, jobs, max_events, max_memory)
+    flags += _campaign_options(set, fault, jobs, max_events, max_memory)
     flags += _program_options(bin, allow_programs, env)
     return Capacity(Command.on(scenario, "capacity", flags).call(progress))
 
@@ -314,6 +323,7 @@ def validate(
     *,
     against: StrPath | Sequence[StrPath],
     set: Settings | None = None,
+    fault: Names | None = None,
     tolerance: float | str | None = None,
     p99_tolerance: float | str | None = None,
     route: Names | None = None,
@@ -335,7 +345,7 @@ def validate(
     """
     flags = options(against=against, tolerance=tolerance, p99_tolerance=p99_tolerance, route=route, seeds=seeds)
     flags += options(keep_load=keep_load, sampling=sampling, metric=metric, service=service, out=out)
-    flags += _campaign_options(set, None, max_events, max_memory)
+    flags += _campaign_options(set, fault, None, max_events, max_memory)
     return Validation(Command.on(scenario, "validate", flags).call(progress))
 
 
@@ -352,9 +362,10 @@ def _repeat(command: Command, fingerprint: str, progress: ProgressOption) -> Run
 
 
 def _campaign_options(
-    settings: Settings | None, jobs: int | None, max_events: int | None, max_memory: str | None
+    settings: Settings | None, fault: Names | None, jobs: int | None, max_events: int | None, max_memory: str | None
 ) -> list[str]:
-    return options(json=True, set=overrides(settings), jobs=jobs, max_events=max_events, max_memory=max_memory)
+    flags = options(json=True, set=overrides(settings), fault=fault)
+    return flags + options(jobs=jobs, max_events=max_events, max_memory=max_memory)
 
 
 def _campaign(command: Command, out: StrPath | None, progress: ProgressOption) -> tuple[Reply, bytes | None, list[str]]:
