@@ -134,7 +134,7 @@ impl ClientConfig {
 pub enum Routing {
     /// Stay with the node that last replied or that a redirect named. After a timeout, rejection or connection reset,
     /// switch to another random node, whether the operation is retried or abandoned. A client's concurrent operations
-    /// share its current node, so one operation's retry can move the client back to a failed node.
+    /// share its current node. If one of them has already switched, the retries of the others go to the new node.
     #[default]
     Sticky,
     /// A random node for each attempt. A redirect applies only to its own operation.

@@ -59,7 +59,7 @@ impl Router {
         Router { routing, nodes, first_contact, target, reads_from: target }
     }
 
-    /// Picks the node for the next attempt. A sticky client switches nodes on every retry.
+    /// Picks the node for the next attempt. A sticky client's retry leaves the node that failed.
     #[inline(always)]
     pub(crate) fn route(&mut self, op: &Op, draws: RouteDraws) -> Peer {
         match self.routing {
@@ -71,7 +71,7 @@ impl Router {
             }
             Routing::Sticky | Routing::StickyLocal | Routing::StickyFrom(_) => {
                 if op.attempt > 0 {
-                    *self.target(op) = self.random_other(op, draws);
+                    *self.target(op) = self.alternative(op, draws);
                 }
                 *self.target(op)
             }
