@@ -260,6 +260,7 @@ pub const IDENTITIES: &[&str] = &[
     "declared_dead",
     "effect",
     "error_ppb",
+    on_request::LAG_PEAKS,
     sim_core::records::series::EXTRA_ATTEMPTS,
     "handled",
     crate::consistency::weak::reported_losses::INCOMPLETE,

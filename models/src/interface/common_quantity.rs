@@ -54,8 +54,15 @@ impl CommonQuantity {
     pub const OF_STORE: &'static [(CommonQuantity, &'static str)] = &[
         (CommonQuantity::StaleReads, "stale_share"),
         (CommonQuantity::LostWrites, "lost_writes"),
-        (CommonQuantity::Lag, "stale_ms_max"),
         (CommonQuantity::ConvergenceTime, "converged_ms"),
+    ];
+
+    /// The metrics of a store that replicates one log.
+    pub(crate) const OF_LOG: &'static [(CommonQuantity, &'static str)] = &[
+        (CommonQuantity::StaleReads, "stale_share"),
+        (CommonQuantity::LostWrites, "lost_writes"),
+        (CommonQuantity::Lag, "replica_lag_ms_max"),
+        (CommonQuantity::ConvergenceTime, "catch_up_ms"),
     ];
 
     /// Returns the name that users type.

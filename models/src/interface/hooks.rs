@@ -19,6 +19,8 @@ pub struct ModelHooks<M: Model> {
     /// The setting that counts the model's main kind of node. Squall derives `cluster.nodes` from it and from the
     /// capability `Sizing`.
     pub node_count: Option<NodeCount>,
+    /// For a model that replicates one log, which gives it the quantities `lag` and `convergence_time`.
+    pub position: Option<Position<M>>,
     /// An event loop for the builds that have none for each model. The function must not be generic.
     pub fast_loop: Option<Loop<M>>,
     /// False if the engine takes so little of a run's time that the model needs no event loop of its own.
@@ -31,6 +33,9 @@ pub struct ModelHooks<M: Model> {
 pub type Loop<M> =
     fn(&mut World<<M as Model>::Node>, Time, Option<&mut <M as Model>::Invariants>) -> ControlFlow<Violation>;
 
+/// Returns how far a node's log reaches, or `None` if the node is no replica.
+pub type Position<M> = fn(&<M as Model>::Node) -> Option<u64>;
+
 type Timer<M> = <<M as Model>::Node as Node>::Timer;
 
 impl<M: Model> ModelHooks<M> {
@@ -40,6 +45,7 @@ impl<M: Model> ModelHooks<M> {
         start_up_wait: |_, _| None,
         check_network: |_, _| Ok(()),
         node_count: None,
+        position: None,
         fast_loop: None,
         has_typed_loop: true,
         runnable: |model| model,

@@ -213,7 +213,7 @@ pub trait Model:
     /// Leave out the messages and the quantities of the clients' operations, from availability to downtime. Squall
     /// measures those alike in all models. Default: [`CommonQuantity::OF_STORE`].
     fn quantities(&self) -> &'static [(CommonQuantity, &'static str)] {
-        CommonQuantity::OF_STORE
+        if Self::HOOKS.position.is_some() { CommonQuantity::OF_LOG } else { CommonQuantity::OF_STORE }
     }
 
     /// Creates the invariant checker for one run.

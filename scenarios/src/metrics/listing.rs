@@ -16,9 +16,9 @@ const GRAMMAR: (&str, &str) = (
 const COMMON: [(&str, &str); 7] = [
     ("latency", "time of successful operations: p99, unless the name has mean, max or another percentile"),
     ("throughput", "successful operations per second"),
-    ("downtime", "longest time in which no operation succeeded"),
+    ("downtime", "longest outage of the reads, the updates or one entry point"),
     ("stale_reads", "share of reads that missed a completed write"),
-    ("lag", "how far readers trail the writers: ms for the reads of a store, records for consumers"),
+    ("lag", "how far copies trail the writers: ms for replicas, records for consumers"),
     ("convergence_time", "time until all nodes agree, in ms"),
     ("detection_time", "time until a crash is noticed, in ms"),
 ];

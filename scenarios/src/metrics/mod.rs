@@ -31,7 +31,7 @@ pub(crate) const OF_CLIENTS: [(CommonQuantity, &str); 6] = [
     (CommonQuantity::Errors, "errors"),
     (CommonQuantity::Throughput, "throughput_per_s"),
     (CommonQuantity::Latency, "latency_ms_p99"),
-    (CommonQuantity::Downtime, "outage_ms_longest"),
+    (CommonQuantity::Downtime, "downtime_ms"),
 ];
 
 /// The words that mean something in the metrics of one scenario.
@@ -209,6 +209,9 @@ impl MetricWords {
                 "it has latencies only at its entry points: {}",
                 self.entry_points.join(", ")
             ));
+        }
+        if figure == Figure::Downtime && (is_inner || words.when.is_some()) {
+            return refuse("a downtime covers the whole run, and only the operations of clients");
         }
         if let Some(phase) = words.when.filter(|_| is_inner || are_calls_counted) {
             return refuse(&format!("services count only over the whole run; remove \"{}\"", phase.word()));

@@ -1,6 +1,6 @@
 //! The errors for names that stand for no metric. A suggestion keeps every word of the name, so it keeps the quantity.
 
-use checks::metric::on_request::{MARK_PREFIX, Phase, Selection};
+use checks::metric::on_request::{CATCH_UP, MARK_PREFIX, Phase, REPLICA_LAG, Selection};
 use checks::metric::{self, is_per_client};
 use indexmap::IndexSet;
 use models::interface::CommonQuantity;
@@ -74,7 +74,7 @@ impl MetricWords {
             None if ["lag_max", "lag_mean"].contains(&name) => {
                 self.seen.iter().any(|seen| seen.starts_with("lag_"))
             }
-            None => name.starts_with(MARK_PREFIX) || name == "duplicates",
+            None => name.starts_with(MARK_PREFIX) || ["duplicates", REPLICA_LAG, CATCH_UP].contains(&name),
         };
         self.seen.is_empty() || is_seen(name) || is_requested
     }

@@ -49,7 +49,8 @@ fn words_in_any_order_name_a_metric() {
         ("error_rate_read", "error_rate_of_read"),
         ("errors", "errors"),
         ("throughput_during", "throughput_per_s_during"),
-        ("downtime", "outage_ms_longest"),
+        ("downtime", "downtime_ms"),
+        ("write_downtime", "downtime_ms_of_write"),
         ("stale_reads_during", "stale_share_during"),
         ("c0_stale_reads", "stale_c0_share"),
         ("writes_lost", "lost_writes"),
@@ -58,13 +59,13 @@ fn words_in_any_order_name_a_metric() {
         ("elections_started", "mark_election started"),
         ("mark_cache_misses", "mark_cache miss"),
         ("RPO", "recovery_point_ms"),
-        ("rto", "outage_ms_longest"),
+        ("rto", "downtime_ms"),
         ("uptime_during", "availability_during"),
         ("goodput", "throughput_per_s"),
         ("read_tail_latency", "latency_read_ms_p99"),
         ("staleness", "stale_share"),
         ("failover_time", "failover_ms_max"),
-        ("replication_lag", "stale_ms_max"),
+        ("replication_lag", "replica_lag_ms_max"),
     ];
     check(&store(), &cases);
 }

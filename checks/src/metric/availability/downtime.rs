@@ -127,6 +127,19 @@ impl<'r> Timeline<'r> {
         sweeps.into_iter().map(Sweep::finish).reduce(Downtime::longer)
     }
 
+    /// Returns the longest outage of the reads, of the updates, or of the calls of one method, among `entries`.
+    pub(crate) fn downtime_by_kind(&self, entries: &[&Entry]) -> Option<Downtime> {
+        let mut sweeps = BTreeMap::new();
+        for entry in entries {
+            let kind = match entry.operation.call {
+                Call::Invoke { method, .. } => (Some(method), false),
+                ref call => (None, call.is_read_only()),
+            };
+            sweeps.entry(kind).or_insert_with(|| Sweep::new(self)).invoke(entry);
+        }
+        sweeps.into_values().map(Sweep::finish).reduce(Downtime::longer)
+    }
+
     /// Returns true if all operations call the same method of a service. One sweep then serves every kind of downtime.
     fn is_one_method(&self) -> bool {
         let method = |entry: &Entry| match entry.operation.call {

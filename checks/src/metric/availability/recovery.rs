@@ -12,6 +12,7 @@ use crate::metric::availability::sustained::{self, Recovery};
 use crate::metric::declaration::{Kind, Quantity, Unended, Unit};
 use crate::metric::descriptor::Declared;
 use crate::metric::latency::CLIENTS_MAX;
+use crate::metric::on_request::{self, Figure, Selection};
 use crate::metric::spans::Spans;
 use crate::metric::unfinished::Measured;
 
@@ -76,13 +77,18 @@ const NOTABLE_RESOLUTION_MS: f64 = 100.0;
 /// matters.
 #[must_use]
 pub fn resolution(metric: &str, value_of: impl Fn(&str) -> Option<f64>) -> Option<(&'static str, f64)> {
-    let (_, name, _) = OUTAGES.iter().find(|(outage, ..)| *outage == metric)?;
-    value_of(name).filter(|ms| *ms >= NOTABLE_RESOLUTION_MS).map(|ms| (*name, ms))
+    let name = match Selection::parse(metric) {
+        Some(Selection { figure: Figure::Downtime, .. }) => on_request::DOWNTIME_RESOLUTION,
+        _ => OUTAGES.iter().find(|(outage, ..)| *outage == metric)?.1,
+    };
+    value_of(name).filter(|ms| *ms >= NOTABLE_RESOLUTION_MS).map(|ms| (name, ms))
 }
 
 /// Returns the outage that `metric` measures, or `None` if it is not an outage metric.
 pub(crate) fn downtime(record: &Record, phases: &Phases, metric: &str) -> Option<Downtime> {
-    let (.., measure) = OUTAGES.iter().find(|(outage, ..)| *outage == metric)?;
+    let Some((.., measure)) = OUTAGES.iter().find(|(outage, ..)| *outage == metric) else {
+        return on_request::downtime(metric, record, phases);
+    };
     measure(record, &Timeline::new(record, phases.stop_at, InFlight::of(record)))
 }
 

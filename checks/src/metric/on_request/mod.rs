@@ -3,6 +3,7 @@
 //! A [`Selection`] is a figure of some operations in some phase, such as the 95th percentile of the reads' latency.
 
 mod logs;
+mod replicas;
 mod selection;
 #[cfg(test)]
 mod tests;
@@ -17,10 +18,14 @@ use super::declaration::{Kind, Quantity, Unended, Unit};
 use super::descriptor::{self, Declared};
 use super::unfinished::Measured;
 use super::{MetricDescriptor, Metrics, Phases, family};
+pub use replicas::{CATCH_UP, LAG_PEAKS, REPLICA_LAG};
 pub use selection::{Figure, Phase, Selection, Statistic, is_kind_or_client};
+pub(crate) use values::downtime;
 
 /// Prefix of the metrics that count marks (named events that a model reports).
 pub const MARK_PREFIX: &str = "mark_";
+
+pub(crate) const DOWNTIME_RESOLUTION: &str = "downtime_resolution_ms";
 
 const DECLARED: &[Declared] = &[
     Quantity::new(Kind::Latency, Unit::Milliseconds(Unended::AtAge))
@@ -36,6 +41,16 @@ const DECLARED: &[Declared] = &[
     ),
     Quantity::new(Kind::Backlog, Unit::Ratio)
         .less("lag_mean", "mean number of unhandled records, in the consumer group that is furthest behind"),
+    Quantity::new(Kind::Recovery, Unit::Milliseconds(Unended::AtAge))
+        .less("downtime_ms", "longest outage of the reads, the updates or one entry point"),
+    Quantity::new(Kind::Recovery, Unit::Milliseconds(Unended::Impossible))
+        .neutral(DOWNTIME_RESOLUTION, "largest possible error of a downtime at the run's request rate"),
+    Quantity::new(Kind::Consistency, Unit::Milliseconds(Unended::AtAge))
+        .less(REPLICA_LAG, "longest time that a replica lacked a log entry of another (sampled every ms)"),
+    Quantity::new(Kind::Convergence, Unit::Milliseconds(Unended::AtAge)).less(
+        CATCH_UP,
+        "time from the end of the last fault, or else the last write, until all replicas had the log up to then",
+    ),
 ];
 
 /// The metrics that only a request brings about. A custom metric may take one of these names.
@@ -55,6 +70,14 @@ pub(super) fn descriptor(name: &str) -> Option<&'static MetricDescriptor> {
 pub fn measure(name: &str, record: &Record, phases: &Phases, load: &Range<Time>, measured: &mut Measured) {
     if measured.metrics.contains_key(name) {
         return;
+    }
+    if let Some(found) = downtime(name, record, phases) {
+        let earlier = measured.metrics.get(DOWNTIME_RESOLUTION).copied().unwrap_or(0.0);
+        measured.put(DOWNTIME_RESOLUTION, found.resolution().as_ms_f64().max(earlier), true);
+        return measured.put(name, found.length.as_ms_f64(), !found.is_unended);
+    }
+    if let Some(spans) = replicas::spans(name, record) {
+        return spans.put_max(name, measured);
     }
     let Measured { metrics, upper_bounds, .. } = measured;
     let value = if let Some(selection) = Selection::parse(name) {

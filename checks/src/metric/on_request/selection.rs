@@ -42,6 +42,7 @@ pub enum Figure {
     Errors,
     Throughput,
     Retries,
+    Downtime,
 }
 
 /// A summary of many values.
@@ -86,8 +87,14 @@ impl Selection {
             return selection(figure, whom);
         }
         let (word, whom) = name.split_once("_of_").map_or((name, None), |(word, whom)| (word, Some(whom)));
-        let all =
-            [Figure::Availability, Figure::ErrorRate, Figure::Errors, Figure::Throughput, Figure::Retries];
+        let all = [
+            Figure::Availability,
+            Figure::ErrorRate,
+            Figure::Errors,
+            Figure::Throughput,
+            Figure::Retries,
+            Figure::Downtime,
+        ];
         selection(all.into_iter().find(|figure| figure.word() == word)?, whom)
     }
 
@@ -127,6 +134,10 @@ impl Selection {
                 "attempts beyond one for each call, hedges included".into()
             }
             Figure::Retries => format!("attempts beyond one for each of the {operations}, hedges included"),
+            Figure::Downtime if self.whom.is_none() => {
+                "longest outage of the reads, the updates or one entry point, in ms".into()
+            }
+            Figure::Downtime => format!("longest outage of the {operations}, in ms"),
         };
         match self.when {
             None => figure,
@@ -146,6 +157,7 @@ impl Figure {
             Figure::Errors => "errors",
             Figure::Throughput => "throughput_per_s",
             Figure::Retries => "retries",
+            Figure::Downtime => "downtime_ms",
         }
     }
 }

@@ -8,6 +8,7 @@ use sim_core::{Call, Entry, SimDuration, Time};
 
 use super::{Figure, Phase, Selection, Statistic};
 use crate::metric::Phases;
+use crate::metric::availability::downtime::{Downtime, Timeline};
 use crate::metric::availability::faulty_spans;
 use crate::metric::availability::in_flight::InFlight;
 use crate::metric::latency::mean_ms;
@@ -48,8 +49,18 @@ pub(super) fn of(
         }
         Figure::Retries => Some(entries().map(|entry| f64::from(entry.attempts.saturating_sub(1))).sum()),
         Figure::Throughput => throughput(&all, &spans, &load),
+        Figure::Downtime => None,
     };
     value(Outlook::AsSeen).zip(value(Outlook::DoneLate))
+}
+
+/// Returns the outage that a metric with this name measures.
+pub(crate) fn downtime(name: &str, record: &Record, phases: &Phases) -> Option<Downtime> {
+    let Selection { figure: Figure::Downtime, whom, when: None } = Selection::parse(name)? else {
+        return None;
+    };
+    let timeline = Timeline::new(record, phases.stop_at, InFlight::of(record));
+    timeline.downtime_by_kind(&operations(record, whom.as_deref()))
 }
 
 /// Returns the operations of a kind, a client or an entry point. Without any, a service's name stands for all its routes,
@@ -155,7 +166,7 @@ fn of_counters(selection: &Selection, record: &Record, load: &Range<Time>) -> Op
         Figure::ErrorRate => errors / calls,
         Figure::Errors => errors,
         Figure::Throughput => (calls - errors) / load.end.since(load.start).as_secs_f64(),
-        Figure::Latency(_) | Figure::Retries => return None,
+        Figure::Latency(_) | Figure::Retries | Figure::Downtime => return None,
     };
     (calls > 0.0 && value.is_finite()).then_some(value)
 }

@@ -59,8 +59,12 @@ impl Model for Paxos {
         ],
         messages: <Server as Node>::MESSAGE_KINDS,
     });
-    const HOOKS: ModelHooks<Self> =
-        ModelHooks { probes: Self::probes, start_up_wait: Self::start_up_wait, ..built_in_hooks!(Paxos) };
+    const HOOKS: ModelHooks<Self> = ModelHooks {
+        position: Some(|server| Some(sim_core::Node::progress(server))),
+        probes: Self::probes,
+        start_up_wait: Self::start_up_wait,
+        ..built_in_hooks!(Paxos)
+    };
 
     fn check_settings(&self, _: &Cluster) -> Result<(), ConfigError> {
         self.check()

@@ -74,6 +74,7 @@ impl Model for Pbft {
         messages: <Member as Node>::MESSAGE_KINDS,
     });
     const HOOKS: ModelHooks<Self> = ModelHooks {
+        position: Some(|node| matches!(node, Member::Replica(_)).then(|| sim_core::Node::progress(node))),
         node_count: Some(NodeCount::new(
             "libraries",
             "Number of client libraries, in place of `cluster.nodes`. Default: 1.",

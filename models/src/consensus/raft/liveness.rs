@@ -19,6 +19,13 @@ impl ProgressProbe<RaftNode> for Raft {
     }
 }
 
+impl RaftNode {
+    /// Returns the index of the last applied entry, if this server is a voter or a learner.
+    pub(super) fn position(&self) -> Option<u64> {
+        self.membership().everyone().any(|member| member == self.me).then_some(self.applied)
+    }
+}
+
 pub(super) fn observe(nodes: &[(Peer, &RaftNode)], scope: &Scope<'_>) -> Observed {
     let servers = || nodes.iter().map(|(_, node)| *node);
     let can_commit = |node: &&RaftNode| {

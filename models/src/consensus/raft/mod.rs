@@ -111,6 +111,7 @@ impl Model for Raft {
 
     const WORDS: Option<Vocabulary> = Some(WORDS);
     const HOOKS: ModelHooks<Self> = ModelHooks {
+        position: Some(RaftNode::position),
         // The page's engine has no loop for each model, but it judges many seeds of Raft.
         #[cfg(target_family = "wasm")]
         fast_loop: Some(|world, until, invariants| match invariants {

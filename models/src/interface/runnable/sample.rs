@@ -20,6 +20,8 @@ pub struct ClusterSample {
     pub backlog: Option<Vec<(Peer, i64)>>,
     /// The result of the `DeadlockProbe`.
     pub deadlocks: Deadlocks,
+    /// See `ModelHooks::position`.
+    pub positions: Vec<(Peer, Option<u64>)>,
 }
 
 /// Selects which part of [`ClusterSample`] to sample.
@@ -31,6 +33,8 @@ pub enum SampleKind {
     Held,
     /// Only `deadlocks`.
     Deadlocks,
+    /// Only `positions`.
+    Positions,
     /// The parts that the end of a run needs.
     Final,
 }
@@ -68,6 +72,12 @@ impl ClusterSample {
         if kind == SampleKind::Deadlocks {
             let found = probes_of(model).deadlocks.map(|probe| probe.deadlocks(&mut nodes.into_iter()));
             return ClusterSample { deadlocks: found.unwrap_or_default(), ..ClusterSample::default() };
+        }
+        if kind == SampleKind::Positions {
+            let position = M::HOOKS.position;
+            let positions =
+                nodes.iter().map(|(peer, node)| (*peer, position.and_then(|of| of(node)))).collect();
+            return ClusterSample { positions, ..ClusterSample::default() };
         }
         let all_up = nodes.len() == states.len();
         let replicas = if M::REPLICATED && kind != SampleKind::Held { M::replicas(&nodes, at) } else { None };

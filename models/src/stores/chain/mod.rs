@@ -60,6 +60,7 @@ impl Model for Chain {
         messages: <Member as Node>::MESSAGE_KINDS,
     });
     const HOOKS: ModelHooks<Self> = ModelHooks {
+        position: Some(|node| if let Member::Server(server) = node { server.position() } else { None }),
         node_count: Some(NodeCount::SERVERS),
         capabilities: Self::capabilities,
         ..built_in_hooks!(Chain)

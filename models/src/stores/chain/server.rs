@@ -219,6 +219,11 @@ impl Server {
         }
     }
 
+    /// Returns the end of the log, unless this server is a spare.
+    pub(super) fn position(&self) -> Option<u64> {
+        self.order.all_servers().any(|server| server == self.me).then(|| self.log.end())
+    }
+
     /// Sends a heartbeat to the master.
     pub(super) fn send_heartbeat(&self, ctx: &mut Ctx<'_>) {
         let (life, sent) = (ctx.life(), ctx.now());

@@ -102,6 +102,7 @@ impl Model for Replication {
 
     const REPLICATED: bool = true;
     const HOOKS: ModelHooks<Self> = ModelHooks {
+        position: Some(|node| node.database().map(|database| database.log.end())),
         node_count: Some(NodeCount::DATABASES),
         capabilities: Self::capabilities,
         ..built_in_hooks!(Replication)

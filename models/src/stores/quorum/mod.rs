@@ -86,7 +86,6 @@ impl Model for Quorum {
         &[
             (CommonQuantity::StaleReads, "stale_share"),
             (CommonQuantity::LostWrites, "lost_writes"),
-            (CommonQuantity::Lag, "stale_ms_max"),
             (CommonQuantity::ConvergenceTime, "agreed_ms"),
             (CommonQuantity::DetectionTime, "first_suspicion_ms"),
         ]

@@ -171,6 +171,7 @@ impl Model for Sentinel {
 
     const REPLICATED: bool = true;
     const HOOKS: ModelHooks<Self> = ModelHooks {
+        position: Some(|node| node.server().map(|server| server.log.end())),
         node_count: Some(NodeCount::SERVERS),
         capabilities: Self::capabilities,
         ..built_in_hooks!(Sentinel)

@@ -4,10 +4,11 @@
 //!
 //! Sampling happens between events and does not affect the run. It is slow, so replicas are compared only at the end
 //! unless a check needs more. Later writes can hide a lost write, so a run with faults also samples the stored objects
-//! a few times. `progress` takes the samples of the liveness checks, and `early_end` those that can end a run.
+//! a few times. `progress` takes the samples of the liveness checks, `lag` those of the logs, and `early_end` those that can end a run.
 
 mod conditions;
 pub mod early_end;
+mod lag;
 mod progress;
 
 use std::ops::ControlFlow;
@@ -21,6 +22,7 @@ use crate::format::schema::metrics::AGREEMENT;
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::runner::deadlocks::DeadlockWatch;
 use early_end::EarlyEnd;
+use lag::LagWatch;
 use progress::ProgressWatch;
 
 /// Interval between replica comparisons.
@@ -51,6 +53,7 @@ pub struct ReplicaSampler {
     backlog: Option<Vec<(Peer, i64)>>,
     deadlocks: DeadlockWatch,
     progress: Option<ProgressWatch>,
+    lag: Option<LagWatch>,
     pub(super) early_end: Option<EarlyEnd>,
 }
 
@@ -67,6 +70,7 @@ impl ReplicaSampler {
             loss_times: loss_sample_times(scenario),
             deadlocks: DeadlockWatch::of(scenario),
             progress: ProgressWatch::of(scenario),
+            lag: LagWatch::of(scenario, end),
             ..ReplicaSampler::only_at(end)
         }
     }
@@ -86,11 +90,16 @@ impl ReplicaSampler {
             let progress_at = self.progress.as_ref().map_or(Time::NEVER, ProgressWatch::next);
             let next = next.min(self.deadlocks.next()).min(progress_at).min(until);
             let next = self.early_end.as_ref().map_or(next, |early| next.min(early.next));
+            let next = self.lag.as_ref().map_or(next, |lag| next.min(lag.next));
             let has_stopped = world.run(next) != ControlFlow::Continue(());
             if let Some(progress) = &mut self.progress
                 && (has_stopped || next == progress_at || next == end)
             {
                 progress.sample(world);
+            }
+            if let Some(lag) = self.lag.as_mut().filter(|lag| has_stopped || next == lag.next || next == end)
+            {
+                lag.observe(world.now(), &world.sample(SampleKind::Positions).positions);
             }
             if has_stopped || self.early_end.as_mut().is_some_and(|early| early.ends(world.record(), next)) {
                 return ControlFlow::Break(());
@@ -140,6 +149,9 @@ impl ReplicaSampler {
         self.deadlocks.write_to(record);
         if let Some(progress) = self.progress {
             progress.write_to(record);
+        }
+        if let Some(lag) = self.lag {
+            lag.write_to(record);
         }
         if let Some(jobs) = self.backlog {
             backlog::store(record, jobs);

@@ -74,6 +74,7 @@ impl Model for Etcd {
         messages: Member::MESSAGE_KINDS,
     });
     const HOOKS: ModelHooks<Self> = ModelHooks {
+        position: Some(|member| member.raft.position()),
         capabilities: on_tcp,
         probes: Self::probes,
         start_up_wait: Self::start_up_wait,

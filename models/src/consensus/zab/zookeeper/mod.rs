@@ -50,6 +50,7 @@ impl Model for ZooKeeper {
         messages: <QuorumPeer as Node>::MESSAGE_KINDS,
     });
     const HOOKS: ModelHooks<Self> = ModelHooks {
+        position: Some(|peer| Some(sim_core::Node::progress(peer))),
         capabilities: on_tcp,
         probes: Self::probes,
         start_up_wait: Self::start_up_wait,

@@ -95,6 +95,7 @@ impl Model for Patroni {
 
     const REPLICATED: bool = true;
     const HOOKS: ModelHooks<Self> = ModelHooks {
+        position: Some(|node| node.database().map(|database| database.log.end())),
         node_count: Some(NodeCount::DATABASES),
         capabilities: Self::capabilities,
         start_up_wait: Self::start_up_wait,

@@ -1,0 +1,32 @@
+//! Computes how long the replicas of a log trail the most advanced one.
+
+use sim_core::SimDuration;
+use sim_core::records::Record;
+
+use crate::consistency::weak::agreement;
+use crate::metric::spans::Spans;
+
+pub const REPLICA_LAG: &str = "replica_lag_ms_max";
+pub const CATCH_UP: &str = "catch_up_ms";
+
+/// The measure that has the age of the oldest log entry that some replica lacked, at the last sample before it arrived.
+pub const LAG_PEAKS: &str = "replica_lag_ns";
+
+/// Returns the times whose maximum is the metric `name`.
+pub(super) fn spans(name: &str, record: &Record) -> Option<Spans> {
+    let from = match name {
+        REPLICA_LAG => None,
+        CATCH_UP if record.effective_faults().next().is_some() => Some(agreement::healed(record)),
+        CATCH_UP => Some(agreement::quiet_from(record)),
+        _ => return None,
+    };
+    let mut spans = Spans { ended: vec![SimDuration::ZERO], open: Vec::new() };
+    for peak in record.measures.get(LAG_PEAKS)? {
+        let age = SimDuration(peak.value.unsigned_abs());
+        let span = from.map_or(age, |from| peak.at.since(from));
+        if span <= age {
+            spans.add(span, peak.at < record.ended);
+        }
+    }
+    Some(spans)
+}
