@@ -34,6 +34,8 @@ def run(
     *,
     set: Settings | None = None,
     fault: Names | None = None,
+    metric: Names | None = None,
+    require: Names | None = None,
     seed: int | None = None,
     puzzle: StrPath | None = None,
     solution: bool = False,
@@ -58,7 +60,7 @@ def run(
     `squall run --help` describes the options.
     """
     flags = options(json=True, set=overrides(set), fault=fault, seed=seed, puzzle=puzzle, solution=solution)
-    flags += options(include_logs=include_logs)
+    flags += options(metric=metric, require=require, include_logs=include_logs)
     flags += _program_options(bin, allow_programs, env)
     command = Command.on(scenario, "run", flags + options(max_events=max_events, max_memory=max_memory))
     once = options(check_determinism=check_determinism, trace=trace, max_time=max_time, slides=slides)
@@ -76,6 +78,8 @@ def explore(
     *,
     set: Settings | None = None,
     fault: Names | None = None,
+    metric: Names | None = None,
+    require: Names | None = None,
     seeds: Seeds | None = None,
     jobs: int | None = None,
     max_events: int | None = None,
@@ -92,7 +96,8 @@ def explore(
 
     `squall explore --help` describes the options.
     """
-    flags = options(seeds=seed_range(seeds)) + _campaign_options(set, fault, jobs, max_events, max_memory)
+    flags = options(metric=metric, require=require, seeds=seed_range(seeds))
+    flags += _campaign_options(set, fault, jobs, max_events, max_memory)
     flags += _program_options(bin, allow_programs, env)
     return Exploration(*_campaign(Command.on(scenario, "explore", flags), out, progress))
 

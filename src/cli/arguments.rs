@@ -58,6 +58,25 @@ impl OverrideArgs {
     }
 }
 
+/// The options with which `run` and `explore` measure and check more.
+#[derive(Clone, Debug, Default, Args)]
+pub struct MeasureArgs {
+    /// Metrics to show, as in write_p99,downtime,messages
+    #[arg(long, value_name = "NAME", value_delimiter = ',', display_order = 1)]
+    metric: Vec<String>,
+    /// Bound or check that each run must meet, as in 'p99 < 200ms' or linearizable; repeatable
+    #[arg(long, value_name = "METRIC<BOUND", display_order = 1)]
+    require: Vec<String>,
+}
+
+impl MeasureArgs {
+    /// Moves the options into `overrides`.
+    pub fn move_to(&mut self, overrides: &mut OverrideArgs) {
+        overrides.set.extend(self.metric.drain(..).map(|name| format!("metrics+={name}")));
+        overrides.set.extend(self.require.drain(..).map(|bound| format!("checks+={bound}")));
+    }
+}
+
 /// The form in which a command prints its result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Detail {

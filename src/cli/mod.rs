@@ -199,8 +199,13 @@ impl Command {
         Some((from_ref(scenario), overrides))
     }
 
-    /// Turns `@FILE`, `--fault` and the limits into overrides.
+    /// Turns `@FILE`, `--fault`, the measurements of single runs and the limits into overrides.
     pub fn complete_overrides(&mut self) -> Result<(), error::CliError> {
+        if let Command::Run(RunArgs { scenario, measure, .. })
+        | Command::Explore(ExploreArgs { scenario, measure, .. }) = self
+        {
+            measure.move_to(&mut scenario.overrides);
+        }
         Ok(self.scenarios().map_or(Ok(()), |(scenarios, overrides)| overrides.complete(scenarios))?)
     }
 }

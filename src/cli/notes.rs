@@ -26,14 +26,14 @@ pub fn readings<'a>(scenarios: impl IntoIterator<Item = &'a ValidScenario>) {
 fn sentences(reading: &Reading, loaded: &ValidScenario) -> Vec<String> {
     let sentence = match reading {
         Reading::Name { name, path } => format!("{name} is {path}"),
-        Reading::Word { name, paths } if paths.len() > READINGS_MAX => {
+        Reading::Word { name, paths, .. } if paths.len() > READINGS_MAX => {
             format!(
                 "{name} sets {} and {} more",
                 paths[..READINGS_MAX].join(", "),
                 paths.len() - READINGS_MAX
             )
         }
-        Reading::Word { name, paths } => format!("{name} sets {}", paths.join(", ")),
+        Reading::Word { name, paths, .. } => format!("{name} sets {}", paths.join(", ")),
         Reading::Namesake { name, path } => {
             format!("{path} is another setting, which stays; write model.{name} to change it")
         }
@@ -41,6 +41,7 @@ fn sentences(reading: &Reading, loaded: &ValidScenario) -> Vec<String> {
             format!("{name} is that of each client; `load` sets that of all together")
         }
         Reading::Follower(line) => format!("a setting follows: {line}"),
+        Reading::Surge(line) => format!("{line} sets the load of all clients to a curve"),
         Reading::FaultsFrom(first) => {
             let lines = FaultLines::of(&loaded.scenario);
             let added = loaded.scenario.faults.iter().skip(*first);

@@ -9,8 +9,9 @@ use clap::FromArgMatches as _;
 use crate::cli::error_document::{self, ErrorDetails};
 use crate::cli::{Cli, grammar};
 
-/// Parses the process's arguments. Prints help, the version or a usage error and exits, as clap does.
-pub fn parse() -> Cli {
+/// Parses the process's arguments. Prints help, the version or a usage error and exits, as clap does. `advice` returns
+/// the text that follows such an error.
+pub fn parse(advice: fn(&clap::Error) -> String) -> Cli {
     error_document::enable_if_requested(grammar);
     let parsed = checked_words()
         .and_then(|words| grammar().try_get_matches_from(words))
@@ -20,6 +21,7 @@ pub fn parse() -> Cli {
         let is_help = error.kind() == clap::error::ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand;
         let message = with_typo_hint(text.trim_end());
         print_document(&error, &message);
+        let message = message + &advice(&error);
         if !error.use_stderr() || is_help || message == text.trim_end() {
             error.exit()
         }

@@ -57,7 +57,7 @@ pub fn command_line() -> ExitCode {
 fn run_command() -> ExitCode {
     // If a shell is requesting completions, this prints them and exits.
     clap_complete::CompleteEnv::with_factory(crate::cli::grammar).complete();
-    let cli = usage_errors::parse();
+    let cli = usage_errors::parse(shell::mistakes::after_usage);
     #[cfg(feature = "programs")]
     cli.consent.grant();
     #[cfg(feature = "programs")]

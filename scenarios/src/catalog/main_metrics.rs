@@ -41,6 +41,7 @@ const WARNINGS: [&str; 8] = [
 pub struct MainMetrics {
     /// The metrics and marks that the checks or `metrics` name.
     checked: Vec<String>,
+    requested: Vec<String>,
     look_for: String,
 }
 
@@ -56,7 +57,17 @@ impl MainMetrics {
         };
         let checked =
             loaded.scenario.all_checks().filter_map(subject).chain(loaded.scenario.metrics.clone()).collect();
-        MainMetrics { checked, look_for: loaded.opening().look_for }
+        MainMetrics {
+            checked,
+            requested: loaded.scenario.metrics.clone(),
+            look_for: loaded.opening().look_for,
+        }
+    }
+
+    /// Returns whether the scenario's `metrics` lists a metric, so that even a 0 is an answer.
+    #[must_use]
+    pub fn is_requested(&self, name: &str) -> bool {
+        self.requested.iter().any(|own| own == name)
     }
 
     /// Returns the importance of a main metric, 0 for the highest. Returns `None` for other metrics.

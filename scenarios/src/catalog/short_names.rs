@@ -74,7 +74,12 @@ pub(super) fn path_of(
         .first()
         .map(|setting| shortest_name(&all, setting).unwrap_or_else(|| setting.path.clone()));
     let by_value = own.clone().filter(|_| candidates.len() == 1 && !candidates[0].choices.is_empty());
-    let meant = by_value.or(word).or(own).or_else(|| Some(error.correction.clone()?.meant));
+    let in_choice = in_other_choice(&all, name).filter(|_| matching(&all, name).is_empty());
+    let of_choice = in_choice
+        .as_ref()
+        .filter(|(setting, _)| setting.starts_with("model.") && setting.matches('.').count() == 2);
+    let of_choice = of_choice.map(|(_, choice)| format!("{}_{name}", choice.to_lowercase()));
+    let meant = of_choice.or(by_value).or(word).or(own).or_else(|| Some(error.correction.clone()?.meant));
     let line = |setting: &&Setting| match shortest_name(&all, setting) {
         Some(short) => format!("\n  {short}, for {}", setting.path),
         None => format!("\n  {}", setting.path),
@@ -92,7 +97,9 @@ pub(super) fn path_of(
                 .as_ref()
                 .filter(|_| candidates.len() < 2)
                 .map_or(String::new(), |meant| format!("did you mean `{meant}`? ")),
-            in_other_choice(&all, name).filter(|_| matching(&all, name).is_empty()).unwrap_or_default(),
+            in_choice.map_or(String::new(), |(setting, choice)| {
+                format!("`{name}` is a field of {choice}, so first set {setting}={choice}(…); ")
+            }),
             program(),
             file_argument(&scenario.name)
         )),
@@ -182,13 +189,13 @@ fn related<'a>(all: &'a [Setting], name: &str, value: &str) -> Vec<&'a Setting> 
     found
 }
 
-/// Returns advice for a field that one of the settings has only with another value.
-fn in_other_choice(all: &[Setting], name: &str) -> Option<String> {
+/// Returns the setting that has a field only with another choice, and that choice.
+fn in_other_choice(all: &[Setting], name: &str) -> Option<(String, String)> {
     field_paths::of_any("").iter().find_map(|field| {
         let (setting, choice) = field.path.strip_suffix(name)?.strip_suffix('.')?.rsplit_once('.')?;
         let is_choice = choice.starts_with(char::is_uppercase) && setting != "model";
         (is_choice && all.iter().any(|own| own.path == setting && !own.is_secondary))
-            .then(|| format!("`{name}` is a field of {choice}, so first set {setting}={choice}(…); "))
+            .then(|| (setting.into(), choice.into()))
     })
 }
 

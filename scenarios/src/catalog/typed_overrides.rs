@@ -63,6 +63,14 @@ pub fn expand(scenario: ValidScenario, overrides: &[String]) -> Result<Expanded,
     let sets = |word: Word| overrides.iter().any(|line| name_of(line) == word.name());
     // The load that a file states stays, among however many clients.
     let kept_load = stated_load.filter(|_| sets(Word::Clients) && !sets(Word::Load));
+    let faults = overrides.iter().filter_map(|line| line.strip_prefix(FAULT)?.strip_prefix('='));
+    let usual = expansion.valid.scenario.run.duration;
+    let needed = short_forms::duration_for(faults, usual);
+    if needed > usual && !overrides.iter().any(|line| name_of(line).ends_with(Word::Duration.name())) {
+        let line = format!("run.duration={needed}");
+        expansion.read(Reading::Follower(line.clone()));
+        expansion.push(line);
+    }
     let mut lines: Vec<&String> = kept_load.iter().chain(overrides).collect();
     let adds_fault = overrides.iter().any(|line| name_of(line) == FAULT);
     // `load` depends on the number of clients, an added fault outlasts a new list, and a part needs its fault.
@@ -80,15 +88,28 @@ fn name_of(line: &str) -> &str {
     line.split_once('=').map_or("", |(path, _)| path.trim_end_matches('+').trim())
 }
 
+fn value_of(line: &str) -> &str {
+    line.split_once('=').map_or("", |(_, value)| value.trim())
+}
+
 impl Expansion {
     fn add(&mut self, line: &str) -> Result<(), ScenarioError> {
-        let (name, value) = (name_of(line), line.split_once('=').map_or("", |(_, value)| value.trim()));
+        let (name, value) = (name_of(line), value_of(line));
         if name == FAULT {
             let first = self.document.root().field("faults").map_or(0, |faults| faults.items().len());
-            self.read(Reading::FaultsFrom(first));
+            self.read(match short_forms::is_surge(value) {
+                true => Reading::Surge(value.into()),
+                false => Reading::FaultsFrom(first),
+            });
             self.last_fault = Some(value.to_string()).filter(|line| short_forms::is_line(line));
             self.push(format!("faults+={value}"));
             return Ok(());
+        }
+        if let Some((service, typed)) = name.rsplit_once('.').filter(|(service, _)| self.has_service(service))
+            && let Some(field) = other_names::of_service(typed).filter(|field| *field != typed)
+            && self.tried(line).is_err()
+        {
+            return self.add(&format!("{service}.{field}={value}"));
         }
         if let Some(service) = name.strip_suffix(".errors").filter(|service| self.has_service(service)) {
             let own = self
@@ -119,6 +140,10 @@ impl Expansion {
             && Word::of(&meaning.name).is_none()
         {
             let path = format!("model.{model}.{}", meaning.name);
+            if let Some(line) = meaning.selection(self.document.root()).as_ref().map(Change::line) {
+                self.read(Reading::Follower(line.clone()));
+                self.push(line);
+            }
             self.add_path(&format!("{name}={}", meaning.choice(value).unwrap_or(value)), path);
             return Ok(());
         }
@@ -204,7 +229,7 @@ impl Expansion {
             [only] if only.value.same_value(&value) => {
                 Reading::Name { name: name.into(), path: paths[0].clone() }
             }
-            _ => Reading::Word { name: name.into(), paths },
+            _ => Reading::Word { name: name.into(), value: value_of(line).into(), paths },
         });
         self.push_all(changes.iter().map(Change::line).collect());
         Ok(true)
@@ -215,6 +240,11 @@ impl Expansion {
         let faults = self.document.root().field("faults").map_or(&[][..], Node::items);
         let (name, last) = (name_of(line), faults.len().checked_sub(1));
         let fault = faults.last().and_then(crate::syntax::read_node);
+        let surge = faults
+            .last()
+            .and_then(Node::as_text)
+            .filter(|line| short_forms::is_surge(line))
+            .map(String::from);
         let mut refuse = |problem: ParseError| -> ScenarioError {
             self.document.refuse(line, |span| problem.at(SourceSpan { end: name.len(), ..span })).into()
         };
@@ -224,8 +254,10 @@ impl Expansion {
             )));
         };
         let lines = FaultLines::of(&self.valid.scenario);
-        let own = || self.last_fault.clone().or_else(|| lines.line(fault.as_ref()?));
+        let own =
+            || surge.clone().or_else(|| self.last_fault.clone()).or_else(|| lines.line(fault.as_ref()?));
         let changed = match part {
+            "amount" if let Some(line) = &surge => Some(short_forms::with_factor(line, value)),
             "whom" => fault.as_ref().and_then(|fault| lines.with(fault, Part::Whom(value))),
             "amount" => fault.as_ref().and_then(|fault| lines.with(fault, Part::Amount(value))),
             "at" | "every" | "for" => own().map(|line| short_forms::with_time(&line, part, value)),
@@ -245,7 +277,7 @@ impl Expansion {
             _ => return Err(self.unknown_part(line, part, &PARTS.map(|(own, _)| own))),
         };
         self.push(format!("{path}={value}"));
-        self.read(Reading::Word { name: name.into(), paths: vec![path] });
+        self.read(Reading::Word { name: name.into(), value: value_of(line).into(), paths: vec![path] });
         self.last_fault = changed;
         Ok(())
     }

@@ -5,7 +5,7 @@
 
 use sim_core::types::describe::Shape;
 
-use crate::format::schema::{FILE_SHAPE, ModelSpec};
+use crate::format::schema::{FILE_SHAPE, ModelSpec, RunSpec};
 use crate::syntax::Document;
 
 /// Name and contents of each library scenario, sorted by name.
@@ -87,6 +87,11 @@ pub fn nodes(name: &str) -> Option<u32> {
         .field("nodes")?
         .read()
         .ok()
+}
+
+/// Returns the `run` of a library scenario.
+pub(crate) fn run(name: &str) -> Option<RunSpec> {
+    Document::parse(text(name)?, name, FILE_SHAPE, &[]).ok()?.field("run")?.read().ok()
 }
 
 /// Returns the model of a library scenario, with its settings.

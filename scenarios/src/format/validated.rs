@@ -253,7 +253,7 @@ fn drop_demonstrated(scenario: &mut Scenario) -> Option<String> {
     let names: Vec<String> = std::mem::take(&mut scenario.demonstrates).iter().map(CheckSpec::name).collect();
     (!names.is_empty()).then(|| {
         format!(
-            "checks of the scenario as written are skipped, because its settings changed: {}",
+            "checks of the scenario as written are skipped, because its settings or faults changed: {}",
             names.join(", ")
         )
     })

@@ -11,10 +11,13 @@ mod tests;
 mod whom;
 mod words;
 
-use checks::metric::on_request::{self, Figure, MARK_PREFIX, Phase, Selection, Statistic, is_kind_or_client};
+use checks::metric::on_request::{
+    self, Figure, LAG_TIME, MARK_PREFIX, Phase, Selection, Statistic, is_kind_or_client,
+};
 use checks::metric::{self, MetricDescriptor};
 use indexmap::IndexSet;
 use models::interface::CommonQuantity;
+use sim_core::SimDuration;
 
 pub use listing::definition;
 pub(crate) use listing::{explain, listing};
@@ -80,6 +83,16 @@ impl MetricWords {
             }
             Err(reason) => Err(Unresolved { message: reason.clone(), meant: None }),
         }
+    }
+
+    /// Returns the name to resolve for a metric, a bound or a gate. A time as the bound of a consumer's lag selects the lag
+    /// as a time.
+    #[must_use]
+    pub fn name_for<'t>(&self, text: &'t str) -> &'t str {
+        let typed = &text[requirement::name_in(text)];
+        let is_time = |amount: &str| amount.parse::<f64>().is_err() && amount.parse::<SimDuration>().is_ok();
+        let has_time = requirement::parts(text).is_some_and(|(.., amount)| is_time(amount));
+        if has_time && self.resolve(typed).is_ok_and(|name| name == "lag_max") { LAG_TIME } else { typed }
     }
 
     /// Adds the full names of the metrics that runs had.
@@ -149,6 +162,27 @@ impl MetricWords {
         if let Some(reading) = self.read_common(typed, words, whom) {
             return reading;
         }
+        let mut names = self.named(words, whom);
+        for (_, metric) in SYNONYMS.iter().filter(|(term, _)| words.is(term)) {
+            // A term may say whom it covers.
+            let (own, metric) = match metric.split_once('_').filter(|(kind, _)| is_kind_or_client(kind)) {
+                Some((kind, rest)) => (Some(Whom::Operations(kind.into())), rest),
+                None => (None, *metric),
+            };
+            let (whom, Some(words)) = (whom.or(own.as_ref()), words.with_quantity_of(metric)) else {
+                continue;
+            };
+            match self.read_common(typed, &words, whom) {
+                Some(Err(_)) if !names.is_empty() => {}
+                Some(reading) => names.extend(reading?),
+                None => names.extend(self.named(&words, whom)),
+            }
+        }
+        Ok(names)
+    }
+
+    /// Returns the declared names and the marks that have these words, or else such names of a run.
+    fn named(&self, words: &Words, whom: Option<&Whom>) -> Vec<String> {
         let mut names = declared(words, whom);
         if whom.is_none() {
             let marks = self.marks.iter().flatten().map(|mark| format!("{MARK_PREFIX}{mark}"));
@@ -157,15 +191,7 @@ impl MetricWords {
         if whom.is_none() && names.is_empty() {
             names = words.select(self.seen.iter().flat_map(|name| spellings(name)));
         }
-        for (_, metric) in SYNONYMS.iter().filter(|(term, _)| words.is(term)) {
-            let Some(words) = words.with_quantity_of(metric) else { continue };
-            match self.read_common(typed, &words, whom) {
-                Some(Err(_)) if !names.is_empty() => {}
-                Some(reading) => names.extend(reading?),
-                None => names.extend(declared(&words, whom)),
-            }
-        }
-        Ok(names)
+        names
     }
 
     /// Returns `None` unless the words have a common quantity, or retries. A statistic alone is that of the latency.

@@ -1,6 +1,8 @@
 //! The errors for names that stand for no metric. A suggestion keeps every word of the name, so it keeps the quantity.
 
-use checks::metric::on_request::{CATCH_UP, MARK_PREFIX, Phase, REPLICA_LAG, Selection};
+use checks::metric::on_request::{
+    CATCH_UP, LAG_TIME, MARK_PREFIX, Phase, REPLICA_LAG, Selection, is_staleness,
+};
 use checks::metric::{self, is_per_client};
 use indexmap::IndexSet;
 use models::interface::CommonQuantity;
@@ -71,10 +73,14 @@ impl MetricWords {
         let is_seen = |name: &str| self.seen.iter().any(|seen| seen == name);
         let is_requested = match Selection::parse(name) {
             Some(_) => is_seen("operations"),
-            None if ["lag_max", "lag_mean"].contains(&name) => {
+            None if ["lag_max", "lag_mean", LAG_TIME].contains(&name) => {
                 self.seen.iter().any(|seen| seen.starts_with("lag_"))
             }
-            None => name.starts_with(MARK_PREFIX) || ["duplicates", REPLICA_LAG, CATCH_UP].contains(&name),
+            None => {
+                name.starts_with(MARK_PREFIX)
+                    || is_staleness(name)
+                    || ["duplicates", REPLICA_LAG, CATCH_UP].contains(&name)
+            }
         };
         self.seen.is_empty() || is_seen(name) || is_requested
     }

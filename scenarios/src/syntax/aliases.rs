@@ -4,8 +4,11 @@
 //! `least` stands for `min` in a concurrency limit, and for `minimum_calls` in a circuit breaker.
 
 use sim_core::types::describe::{Description, Member, Shape};
+use sim_core::Describe as _;
+use sim_core::clients::ConsistencyLevels;
 
 use crate::synonyms::{CHOICES, letters};
+use crate::syntax::data::has_fields;
 use crate::syntax::error::ParseError;
 use crate::syntax::path::{self, Segment, Step};
 use crate::syntax::tree::{Kind, Name, Node};
@@ -92,7 +95,7 @@ pub(super) fn descend(step: &mut Step, node: Option<&Node>, shape: Shape) -> Opt
 
 /// Returns the variant with this name or alias, or else the only one with the same letters, or else the one that the glossary
 /// names.
-pub(super) fn choice_named(variants: &[Member], name: &str) -> Option<Member> {
+pub(crate) fn choice_named(variants: &[Member], name: &str) -> Option<Member> {
     // `None` may be the absent value of an optional choice.
     let may_differ = name != "None" && name.contains(char::is_alphabetic) && !name.starts_with('-');
     Member::find(variants, name).or_else(|| {
@@ -103,6 +106,26 @@ pub(super) fn choice_named(variants: &[Member], name: &str) -> Option<Member> {
         let own = found.next().filter(|_| found.next().is_none()).copied();
         own.or_else(|| CHOICES.meanings_of(name).find_map(|name| Member::find(variants, name)))
     })
+}
+
+/// Returns whether a shape has fields, and none is required.
+fn has_defaults(shape: Shape) -> bool {
+    has_fields(shape) && shape.members().iter().all(Member::is_optional)
+}
+
+fn is_of_levels(description: &Description) -> bool {
+    ConsistencyLevels::SHAPE.description().is_some_and(|own| description.is_same(&own))
+}
+
+/// Returns the consistency levels of clients that read and write at one level.
+fn one_level(level: Node) -> Node {
+    let span = level.span;
+    let pair = Node { span, kind: Kind::Tuple(None, vec![level, Node::built("1", span)]) };
+    let mut levels = Node::built("()", span);
+    for kind in ["reads", "writes"] {
+        levels.set(kind, Node { span, kind: Kind::List(vec![pair.clone()]) });
+    }
+    levels
 }
 
 /// The single value in a node's brackets.
@@ -160,6 +183,12 @@ impl Renamer<'_> {
             {
                 self.value(&mut items[0], *inner)
             }
+            (Shape::Optional(inner), Kind::Word(word))
+                if let Some(is_on) = spellings::switch(word).filter(|_| has_defaults(*inner)) =>
+            {
+                *node = Node::built(if is_on { "()" } else { "None" }, node.span);
+                Ok(())
+            }
             (Shape::Optional(inner), _) => self.value(node, *inner),
             (Shape::List(item), Kind::List(items)) => self.items(items, |_| Some(*item)),
             (Shape::Tuple(parts), Kind::Tuple(_, items)) => {
@@ -179,11 +208,13 @@ impl Renamer<'_> {
                     distributions::expand(node);
                     Ok(())
                 }
-                (description, Kind::Text(text))
-                    if text.contains(' ') && distributions::is_backoff(&description) =>
-                {
+                (description, _) if distributions::is_backoff(&description) => {
                     distributions::expand_backoff(node);
-                    Ok(())
+                    self.variant(node, &description.members)
+                }
+                (description, Kind::Word(level) | Kind::Text(level)) if is_of_levels(&description) => {
+                    *node = one_level(Node { kind: Kind::Word(level.clone()), span: node.span });
+                    Renamer::default().value(node, shape)
                 }
                 (description, _) if description.is_enum => self.variant(node, &description.members),
                 (description, Kind::Record(name, fields)) => {
@@ -248,7 +279,7 @@ impl Renamer<'_> {
         };
         let Some(variant) = choice_named(variants, name) else { return Ok(()) };
         variant.name.clone_into(name);
-        if matches!(variant.shape, Shape::Fields(fields) if fields.iter().all(Member::is_optional)) {
+        if has_defaults(variant.shape) {
             *node = node.with_brackets();
         }
         let renamed = match &mut node.kind {

@@ -12,6 +12,7 @@ use serde::de::{
 };
 
 use crate::syntax::error::{Mention, ParseError, kind_of};
+use crate::syntax::spellings::switch;
 use crate::syntax::tree::{Kind, Name, Node, SourceSpan};
 
 /// Deserializes a value of type `T` from a syntax tree.
@@ -312,6 +313,9 @@ impl<'a> Deserializer<'a> for NodeDeserializer<'a> {
     fn deserialize_bool<V: Visitor<'a>>(self, visitor: V) -> Read<V::Value> {
         match &self.node.kind {
             Kind::Word(word) if word == "true" || word == "false" => visitor.visit_bool(word == "true"),
+            Kind::Word(word) if let Some(is_on) = switch(word).filter(|_| self.is_override()) => {
+                visitor.visit_bool(is_on)
+            }
             _ => Err(ParseError::mismatch(self.node, &visitor)),
         }
     }

@@ -9,6 +9,7 @@ use crate::syntax::aliases::target_shape;
 use crate::syntax::error::ParseError;
 use crate::syntax::path::{Segment, Step};
 use crate::syntax::tree::Node;
+use crate::syntax::write::children;
 use crate::syntax::{de, locate};
 
 pub(crate) const MEAN: &str = "mean";
@@ -19,13 +20,18 @@ const SIGMA: f64 = 0.5;
 /// The cap of the backoff `exponential 20ms`, as a multiple of its first wait.
 const CAP_FACTOR: u64 = 32;
 
+/// The meaning of the backoff `exponential`.
+const BARE_BACKOFF: &str = "exponential 100ms";
+
 pub(super) fn is_backoff(description: &Description) -> bool {
     Backoff::SHAPE.description().is_some_and(|own| description.is_same(&own))
 }
 
 /// Replaces a backoff such as `exponential 20ms` by its long form.
 pub(super) fn expand_backoff(node: &mut Node) {
-    let words: Vec<&str> = node.as_text().unwrap_or_default().split_whitespace().collect();
+    let is_bare = children(node).next().is_none() && node.name().or(node.scalar()) == Some("exponential");
+    let text = if is_bare { BARE_BACKOFF } else { node.as_text().unwrap_or_default() };
+    let words: Vec<&str> = text.split_whitespace().collect();
     if let Some(Distribution::Exponential { mean: base }) = of_words(&words) {
         let cap = SimDuration(base.0.saturating_mul(CAP_FACTOR));
         *node = Node::built(&format!("Exponential(base: \"{base}\", cap: \"{cap}\")"), node.span);

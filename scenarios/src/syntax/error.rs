@@ -144,6 +144,12 @@ impl ParseError {
         self.help(format!("did you mean `{meant}`?"))
     }
 
+    /// Marks an error that may come from a value that is missing elsewhere.
+    pub(crate) fn of_omission(mut self) -> ParseError {
+        self.0.is_omission = true;
+        self
+    }
+
     /// Sets the help text unless it is already set.
     pub(crate) fn or_help(mut self, help: &str) -> ParseError {
         self.0.help.get_or_insert_with(|| help.to_string());

@@ -30,7 +30,7 @@ pub(crate) mod variants;
 pub mod write;
 
 pub use crate::synonyms::letters;
-pub(crate) use aliases::without_aliases;
+pub(crate) use aliases::{choice_named, without_aliases};
 pub use de::{raise, read_at, read_by, read_variant, tree_of, variant_name};
 pub use diagnostic::Diagnostic;
 pub use error::{Correction, ParseError, kind_of, lowercase_words, nearest};
@@ -40,7 +40,7 @@ pub use path::{Step, keyed, path_steps};
 pub(crate) use path::{path_text, steps_of};
 pub(crate) use print::brief;
 pub use spellings::spelling_of;
-pub(crate) use spellings::translate;
+pub(crate) use spellings::{switch, translate};
 pub use tree::{Kind, Name, Node, Source, SourceSpan};
 pub(crate) use variants::variants;
 

@@ -41,12 +41,18 @@ pub(crate) fn translate(node: &Node, field: &Member) -> Option<Kind> {
         }
         Spelling::Cores if matches!(node.kind, Kind::Number(_)) => None,
         Spelling::Cores => Some(Kind::Number(cores(text)?.to_string())),
-        Spelling::OnOff => match text {
-            "on" | "yes" => Some(Kind::Word("true".into())),
-            "off" | "no" => Some(Kind::Word("false".into())),
-            _ => None,
-        },
+        Spelling::OnOff if text.parse::<bool>().is_ok() => None,
+        Spelling::OnOff => switch(text).map(|is_on| Kind::Word(is_on.to_string())),
         Spelling::Words => Some(list(text, node, field.shape.item())),
+    }
+}
+
+/// Reads the value of a switch.
+pub(crate) fn switch(word: &str) -> Option<bool> {
+    match word {
+        "true" | "on" | "yes" => Some(true),
+        "false" | "off" | "no" => Some(false),
+        _ => None,
     }
 }
 

@@ -31,6 +31,9 @@ pub struct ExploreArgs {
     /// The scenario to run.
     #[command(flatten)]
     pub scenario: ScenarioArgs,
+    /// Further metrics and checks.
+    #[command(flatten)]
+    pub measure: crate::cli::arguments::MeasureArgs,
     /// Number of seeds, starting at 1, or a range A..B that excludes B
     #[arg(long, value_name = "N|A..B", default_value = "100", value_parser = arguments::seeds)]
     pub seeds: arguments::Seeds,

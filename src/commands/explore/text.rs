@@ -178,13 +178,16 @@ fn at_limits(result: &Exploration) -> String {
 
 /// Formats the table of metric distributions, omitting per-client metrics and metrics that are always zero.
 fn table(loaded: &ValidScenario, result: &Exploration, all: bool) -> String {
+    let main = MainMetrics::of(loaded);
     let (zero, other): (Vec<_>, Vec<_>) = result.metrics.iter().partition(|(name, s)| {
-        s.min == 0.0 && s.max == 0.0 && !shows_zero(name, result.unbounded.contains_key(*name))
+        s.min == 0.0
+            && s.max == 0.0
+            && !main.is_requested(name)
+            && !shows_zero(name, result.unbounded.contains_key(*name))
     });
     let (clients, mut shown): (Vec<_>, Vec<_>) = other.into_iter().partition(|(name, _)| is_per_client(name));
     let mut note = phrases::omitted_note(0, zero.len(), clients.len());
     if !all {
-        let main = MainMetrics::of(loaded);
         shown.sort_by_key(|(name, _)| main.rank(name).unwrap_or(usize::MAX));
         shown.truncate(shown.iter().filter(|(name, _)| main.rank(name).is_some()).count().max(METRICS_MIN));
         note = format!("  ({} of {})", shown.len(), counted(result.metrics.len() as u64, "metric"));

@@ -39,6 +39,9 @@ pub struct RunArgs {
     /// The scenario to run.
     #[command(flatten)]
     pub scenario: ScenarioArgs,
+    /// Further metrics and checks.
+    #[command(flatten)]
+    pub measure: crate::cli::arguments::MeasureArgs,
     /// Seed [default: the scenario's, else 1]
     #[arg(long, value_name = "N")]
     pub seed: Option<u64>,

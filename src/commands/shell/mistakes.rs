@@ -3,6 +3,7 @@
 //! A command stops at its first mistake. This module corrects or drops that word, checks the command again, and so on.
 
 use clap::FromArgMatches as _;
+use clap::error::{ContextKind, ErrorKind};
 use scenarios::catalog::later_mistakes;
 use scenarios::format::build_id::program;
 use scenarios::format::error::ScenarioError;
@@ -21,6 +22,9 @@ const MISTAKES_MAX: usize = 10;
 
 /// The options whose values are overrides.
 const OVERRIDING: [&str; 4] = ["--set", "--vary", "--fault", "--change"];
+
+/// The options that `run` and `explore` turn into overrides.
+const MEASURING: [&str; 2] = ["--metric", "--require"];
 
 /// A wrong word of a command.
 struct Mistake {
@@ -41,7 +45,7 @@ struct Words {
 
 /// Returns the text that follows the error `first`: the later mistakes, and a command to paste.
 pub fn after(first: &CliError) -> String {
-    let all: Vec<String> = wild::args_os().map(|word| word.to_string_lossy().into_owned()).collect();
+    let all = arguments();
     let Some(first) = first.of_scenario().filter(|_| !all.iter().any(|word| word == STDIN)) else {
         return String::new();
     };
@@ -64,6 +68,41 @@ pub fn after(first: &CliError) -> String {
         }
     }
     text + &words.look_up.map_or(String::new(), |command| format!("\nto see the choices:\n  {command}"))
+}
+
+fn arguments() -> Vec<String> {
+    wild::args_os().map(|word| word.to_string_lossy().into_owned()).collect()
+}
+
+/// Returns a command to paste after an unknown option: with the option as a setting, or given to a command that has it.
+pub fn after_usage(error: &clap::Error) -> String {
+    let (all, text) = (arguments(), |kind| error.get(kind).map(ToString::to_string));
+    let option = text(ContextKind::InvalidArg).filter(|_| error.kind() == ErrorKind::UnknownArgument);
+    let is_it = |word: &String| word.starts_with("--") && word.split('=').next() == option.as_deref();
+    let Some(index) = all.iter().position(is_it).filter(|_| !all.iter().any(|word| word == STDIN)) else {
+        return String::new();
+    };
+    let (name, value, length) = match all[index][2..].split_once('=') {
+        Some((name, value)) => (name, Some(value), 1),
+        None => (&all[index][2..], all.get(index + 1).map(String::as_str), 2),
+    };
+    let replaced = |option: &str, value: String| {
+        [&all[..index], &[option.into(), value], &all[index + length..]].concat()
+    };
+    let mut candidates = Vec::new();
+    for command in ["explore", "sweep"].into_iter().filter(|_| all[1] == "run") {
+        candidates.push([&all[..1], &[command.into()], &all[2..]].concat());
+    }
+    if let Some(value) = value {
+        let line = format!("{}={value}", name.replace('-', "_"));
+        candidates.extend(name.starts_with("check").then(|| replaced("--require", value.into())));
+        candidates.push(replaced(if value.contains(',') { "--vary" } else { "--set" }, line));
+        candidates.extend(text(ContextKind::SuggestedArg).map(|option| replaced(&option, value.into())));
+    }
+    let valid = candidates.into_iter().find(|words| check(words).is_ok());
+    valid.map_or(String::new(), |all| {
+        format!("\n{}", Words { all, look_up: None, lost_fields: false }.advice())
+    })
 }
 
 /// Returns the later mistakes of the file that has this one.
@@ -102,6 +141,10 @@ fn check(words: &[String]) -> Result<(), CliError> {
 }
 
 impl Mistake {
+    fn is_of_measurement(&self) -> bool {
+        self.line.as_ref().is_some_and(|line| line.starts_with("metrics+=") || line.starts_with("checks+="))
+    }
+
     fn of(error: &ScenarioError) -> Option<Mistake> {
         match error {
             ScenarioError::Word { typed, meant, .. }
@@ -131,7 +174,8 @@ impl Words {
         };
         let is_override = |index: usize| {
             let option = if self.all[index].starts_with("--") { index } else { index - 1 };
-            OVERRIDING.iter().any(|name| self.all[option].split('=').next() == Some(name))
+            let name = self.all[option].split('=').next().unwrap_or_default();
+            OVERRIDING.contains(&name) || mistake.is_of_measurement() && MEASURING.contains(&name)
         };
         let places = (2..self.all.len()).filter(|index| is_override(*index) == mistake.line.is_some());
         let places = places.filter_map(|index| Some((index, offset(&self.all[index])?)));
@@ -187,6 +231,7 @@ fn look_up(words: &[String], option: usize, mistake: &Mistake) -> String {
         .iter()
         .find(|word| !word.starts_with('-') && !word.contains('=') && load(word, &[]).is_ok());
     let rest = match (&mistake.line, scenario) {
+        _ if mistake.is_of_measurement() => "list metrics".into(),
         (Some(line), _) if line.starts_with("fault") => "list faults".into(),
         (Some(_), Some(scenario)) => format!("explain path --of {}", file_argument(scenario)),
         (Some(_), None) => "list fields".into(),

@@ -38,23 +38,27 @@ pub fn metrics(loaded: &ValidScenario, outcome: &Outcome, amount: Amount) -> Str
             is_shown(metric).then_some(name)
         })
         .collect();
-    metric_table(outcome, |name| is_shown(name) || resolutions.contains(&name))
+    metric_table(outcome, &loaded.scenario.metrics, |name| is_shown(name) || resolutions.contains(&name))
 }
 
 /// Formats the metrics that `is_told` selects. If it selects fewer than 3, the first 12 metrics are shown too. A footer
 /// counts the metrics not shown. Most zeros, per-client metrics and metrics already in the service
-/// tables are never shown.
-fn metric_table(outcome: &Outcome, is_told: impl Fn(&str) -> bool) -> String {
+/// tables are never shown, unless they are `requested`.
+fn metric_table(outcome: &Outcome, requested: &[String], is_told: impl Fn(&str) -> bool) -> String {
     const FEW: usize = 3;
     const FIRST: usize = 12;
     if outcome.metrics.is_empty() {
         return String::new();
     }
-    let listed = outcome.metrics.iter().filter(|(name, _)| !services::in_tables(name));
+    let listed =
+        outcome.metrics.iter().filter(|(name, _)| !services::in_tables(name) || requested.contains(name));
     let (zero, other): (Vec<_>, Vec<_>) = listed.partition(|(name, value)| {
-        **value == 0.0 && !shows_zero(name, outcome.upper_bounds.contains_key(*name))
+        **value == 0.0
+            && !requested.contains(name)
+            && !shows_zero(name, outcome.upper_bounds.contains_key(*name))
     });
-    let (clients, overall): (Vec<_>, Vec<_>) = other.into_iter().partition(|(name, _)| is_per_client(name));
+    let (clients, overall): (Vec<_>, Vec<_>) =
+        other.into_iter().partition(|(name, _)| is_per_client(name) && !requested.contains(name));
     let mut shown: Vec<_> = overall.iter().filter(|(name, _)| is_told(name)).collect();
     if shown.len() < FEW {
         shown = overall
@@ -64,9 +68,11 @@ fn metric_table(outcome: &Outcome, is_told: impl Fn(&str) -> bool) -> String {
             .map(|(_, metric)| metric)
             .collect();
     }
+    let absent = requested.iter().filter(|name| !outcome.metrics.contains_key(*name));
     let lines: Vec<(String, String)> = shown
         .iter()
         .map(|(name, value)| ((*name).clone(), with_bound(**value, outcome.upper_bounds.get(*name))))
+        .chain(absent.map(|name| (name.clone(), "unknown: this run has nothing to measure".into())))
         .collect();
     let left = phrases::omitted_note(overall.len() - shown.len(), zero.len(), clients.len());
     format!("\nmetrics\n{}{left}", table::pairs(2, &lines))

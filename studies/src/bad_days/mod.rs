@@ -2,18 +2,18 @@
 //!
 //! `outages` lists those that can last, such as the loss of a zone, and `troubles` the others, each at several
 //! severities. Both read the system's `parts`, and inject the `faults` that `advise` shares.
-//! `timing` says how long a failure takes, and `surge` raises a load.
+//! `timing` says how long a failure takes.
 
 pub(crate) mod faults;
 mod outages;
 mod parts;
-mod surge;
 pub(crate) mod timing;
 mod troubles;
 
 use std::collections::BTreeMap;
 
 use scenarios::format::schema::Scenario;
+use scenarios::format::surge;
 use sim_core::faults::Fault;
 use sim_core::records::Record;
 use sim_core::{SimDuration, Target};

@@ -2,6 +2,7 @@
 //! packets.
 
 use scenarios::format::schema::Scenario;
+use scenarios::format::surge;
 use sim_core::faults::Fault;
 use sim_core::types::number::duration;
 use sim_core::{SimDuration, Target};
@@ -9,7 +10,7 @@ use sim_core::{SimDuration, Target};
 use super::Duty::{Gated, Searched};
 use super::Severity::{Common, Extreme, Severe};
 use super::parts::{Node, Part};
-use super::{BadDay, Duty, Event, Failure, Length, Reach, Severity, faults, surge};
+use super::{BadDay, Duty, Event, Failure, Length, Reach, Severity, faults};
 
 /// The longest that the timeouts of other parts make a node hang.
 const SPREAD_MAX: SimDuration = SimDuration::secs(10);

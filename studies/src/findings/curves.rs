@@ -30,8 +30,8 @@ impl<'a> Layout<'a> {
     /// Puts the first setting with numbers on the axis, or else the first one. Returns `None` unless every line has
     /// several points.
     pub fn of(candidates: &'a [Candidate]) -> Option<Layout<'a>> {
-        let overrides: Vec<&[String]> =
-            candidates.iter().map(|own| own.loaded.overrides.as_slice()).collect();
+        let typed: Vec<Vec<String>> = candidates.iter().map(|own| varied::as_typed(&own.loaded)).collect();
+        let overrides: Vec<&[String]> = typed.iter().map(Vec::as_slice).collect();
         let mut settings = varied::all(&overrides);
         settings.retain(|setting| setting.values.windows(2).any(|pair| pair[0] != pair[1]));
         // A `--set` of the same path comes before all of `--vary`, whose order counts.
@@ -150,6 +150,9 @@ fn numbers(setting: &Setting) -> Option<Vec<f64>> {
 
 /// Returns the end of a setting's path, with the step that tells it from another setting.
 fn name(setting: &Setting, all: &[Setting]) -> String {
+    if setting.path.starts_with("fault.") {
+        return setting.path.clone();
+    }
     let steps: Vec<&str> = setting.path.split('.').filter(|step| !["Fixed", "Some"].contains(step)).collect();
     let Some((last, above)) = steps.split_last() else { return setting.path.clone() };
     let is_rival = |other: &&Setting| {

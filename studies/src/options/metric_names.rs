@@ -109,7 +109,7 @@ impl<'a> Resolver<'a> {
     /// Adds a bound to the checks, and returns the name of its failure rate.
     pub(crate) fn bound_as_check(&mut self, text: &str) -> Result<String, ScenarioError> {
         let (mut text, place) = (text.to_string(), name_in(text));
-        let full = self.full_name(&text[place.clone()])?;
+        let full = self.full_name(self.name_for(&text))?;
         text.replace_range(place, &full);
         let check = CheckSpec::of_bound(&text).or_else(refuse)?;
         self.add_check(format!("checks+={text:?}"));
@@ -119,7 +119,7 @@ impl<'a> Resolver<'a> {
     /// Replaces the words of a metric by its full name, and asks the scenarios to measure it.
     pub(crate) fn metric(&mut self, text: &mut String) -> Result<(), ScenarioError> {
         let place = name_in(text);
-        let typed = &text[place.clone()];
+        let typed = self.name_for(text);
         // The study has a more specific error for each of these.
         if typed.is_empty() || typed.contains(':') && !is_known(typed) || self.scenarios.is_empty() {
             return Ok(());
@@ -135,6 +135,10 @@ impl<'a> Resolver<'a> {
         }
         text.replace_range(place, &full);
         Ok(())
+    }
+
+    fn name_for<'t>(&self, text: &'t str) -> &'t str {
+        self.scenarios.first().map_or(&text[name_in(text)], |own| own.words().name_for(text))
     }
 
     fn add_check(&mut self, addition: String) {

@@ -5,6 +5,7 @@ pub mod caveats;
 use indexmap::IndexMap;
 use scenarios::campaigns::Candidate;
 use scenarios::catalog::field_paths::{self, standard};
+use scenarios::format::short_forms::Reading;
 use scenarios::format::validated::ValidScenario;
 use sim_core::types::units::Bandwidth;
 use sim_core::{Bytes, Rate, Ratio, SimDuration};
@@ -29,6 +30,23 @@ pub fn all(overrides: &[&[String]]) -> Vec<Setting> {
         }
     }
     settings.into_values().collect()
+}
+
+/// Returns a candidate's overrides as the user has typed them: `load=100` in place of each client's rate, and without the
+/// settings that follow another.
+pub(crate) fn as_typed(loaded: &ValidScenario) -> Vec<String> {
+    let typed = |line: &String| {
+        let path = line.split_once('=').map_or("", |(path, _)| path);
+        let words = loaded.readings.iter().filter_map(|reading| match reading {
+            Reading::Word { name, value, paths } if paths.iter().any(|own| own == path) => {
+                Some(format!("{name}={value}"))
+            }
+            _ => None,
+        });
+        Some(Vec::from_iter(words)).filter(|words| !words.is_empty()).unwrap_or_else(|| vec![line.clone()])
+    };
+    let is_own = |line: &&String| !loaded.readings.contains(&Reading::Follower((*line).clone()));
+    loaded.overrides.iter().filter(is_own).flat_map(typed).collect()
 }
 
 /// Returns the settings whose overrides differ between the candidates. A candidate without an override has the value

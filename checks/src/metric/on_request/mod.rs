@@ -5,6 +5,7 @@
 mod logs;
 mod replicas;
 mod selection;
+mod services;
 #[cfg(test)]
 mod tests;
 mod values;
@@ -16,6 +17,7 @@ use sim_core::records::Record;
 
 use super::declaration::{Kind, Quantity, Unended, Unit};
 use super::descriptor::{self, Declared};
+use super::replicas::staleness;
 use super::unfinished::Measured;
 use super::{MetricDescriptor, Metrics, Phases, family};
 pub use replicas::{CATCH_UP, LAG_PEAKS, REPLICA_LAG};
@@ -25,7 +27,12 @@ pub(crate) use values::downtime;
 /// Prefix of the metrics that count marks (named events that a model reports).
 pub const MARK_PREFIX: &str = "mark_";
 
+/// The lag of consumers as a time.
+pub const LAG_TIME: &str = "lag_time_ms_max";
+
 pub(crate) const DOWNTIME_RESOLUTION: &str = "downtime_resolution_ms";
+
+const QUEUE_AGE: &str = "queue_age_ms_<group>_max";
 
 const DECLARED: &[Declared] = &[
     Quantity::new(Kind::Latency, Unit::Milliseconds(Unended::AtAge))
@@ -41,6 +48,16 @@ const DECLARED: &[Declared] = &[
     ),
     Quantity::new(Kind::Backlog, Unit::Ratio)
         .less("lag_mean", "mean number of unhandled records, in the consumer group that is furthest behind"),
+    Quantity::new(Kind::Backlog, Unit::Milliseconds(Unended::AtAge))
+        .less(LAG_TIME, "longest time that an acknowledged record waited for any consumer group"),
+    Quantity::new(Kind::Calls, Unit::Count).neutral("requests_of_<service>", "requests that a service completed"),
+    Quantity::new(Kind::Calls, Unit::PerSecond)
+        .neutral("load_per_s_of_<service>", "requests that a service completed per second"),
+    Quantity::new(Kind::Calls, Unit::Share).neutral(
+        "utilization_of_<service>",
+        "share of the time for which the workers of a service's busiest instance were busy",
+    ),
+    Quantity::new(Kind::Calls, Unit::Share).neutral("utilization", "highest utilization of any service"),
     Quantity::new(Kind::Recovery, Unit::Milliseconds(Unended::AtAge))
         .less("downtime_ms", "longest outage of the reads, the updates or one entry point"),
     Quantity::new(Kind::Recovery, Unit::Milliseconds(Unended::Impossible))
@@ -63,7 +80,13 @@ pub(super) fn descriptor(name: &str) -> Option<&'static MetricDescriptor> {
         Some(selection) => selection.figure.word(),
         None => name,
     };
-    METRICS[1..].iter().chain(super::METRICS).find(|metric| metric.name == name)
+    declared(name).or_else(|| super::METRICS.iter().find(|metric| metric.name == name))
+}
+
+/// Returns the entry of [`METRICS`] that has this name, apart from the percentiles.
+#[must_use]
+pub fn declared(name: &str) -> Option<&'static MetricDescriptor> {
+    METRICS[1..].iter().find(|metric| metric.matches(name))
 }
 
 /// Adds a metric that `measured` lacks, if the run has it. Clients generate load during `load`.
@@ -80,6 +103,9 @@ pub fn measure(name: &str, record: &Record, phases: &Phases, load: &Range<Time>,
         return spans.put_max(name, measured);
     }
     let Measured { metrics, upper_bounds, .. } = measured;
+    if is_staleness(name) {
+        return staleness::measure_any(record, metrics);
+    }
     let value = if let Some(selection) = Selection::parse(name) {
         let Some((value, upper)) = values::of(&selection, record, phases, load) else { return };
         upper_bounds.extend((value < upper).then(|| (name.to_string(), upper)));
@@ -95,10 +121,23 @@ pub fn measure(name: &str, record: &Record, phases: &Phases, load: &Range<Time>,
                 .or_else(|| logs::repeated(record)),
             "lag_max" => of_groups(metrics, "lag_<group>_max").reduce(f64::max),
             "lag_mean" => of_groups(metrics, "lag_<group>_mean").reduce(f64::max),
-            _ => None,
+            LAG_TIME => {
+                let upper = of_groups(upper_bounds, QUEUE_AGE).reduce(f64::max);
+                let value = of_groups(metrics, QUEUE_AGE).reduce(f64::max);
+                upper_bounds
+                    .extend(upper.filter(|upper| Some(*upper) > value).map(|upper| (name.into(), upper)));
+                value
+            }
+            _ => services::of(name, record),
         }
     };
     metrics.extend(value.map(|value| (name.to_string(), value)));
+}
+
+/// Returns whether a metric is one of stale reads, which a run with compare-and-set measures only on request.
+#[must_use]
+pub fn is_staleness(name: &str) -> bool {
+    name.starts_with("stale_") && family(name).is_some()
 }
 
 /// Returns the value of each consumer group in one family of metrics.

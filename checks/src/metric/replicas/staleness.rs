@@ -76,10 +76,14 @@ impl Tally {
 }
 
 pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
-    let entries = &record.history.entries;
-    if !is_measurable(entries) {
-        return;
+    if is_measurable(&record.history.entries) {
+        measure_any(record, metrics);
     }
+}
+
+/// Measures a history with compare-and-set too, which takes several times as long.
+pub(crate) fn measure_any(record: &Record, metrics: &mut Metrics) {
+    let entries = &record.history.entries;
     let Ok(ages) = staleness::measure(&record.history, &Value::Nil) else { return };
     if ages.is_empty() {
         return;
@@ -134,7 +138,7 @@ fn is_measurable(entries: &[Entry]) -> bool {
 }
 
 /// Returns true if a read in `searched` saw a value that a compare-and-set there stored, and no write in `entries`.
-/// Staleness is then not measured.
+/// Staleness is then measured only on request.
 fn reads_cas_value<'r>(searched: &'r [Entry], entries: &[Entry]) -> bool {
     let mut cas_values: Table<Written<'r>, ()> = Table::default();
     for entry in searched {

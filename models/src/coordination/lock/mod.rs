@@ -17,7 +17,7 @@ use sim_core::clients::workload::OperationKind;
 use sim_core::observers::recording::StateSnapshot;
 use sim_core::{ConfigError, Disk, Node, NodeGroup, Peer, RoleClass, Terminology};
 
-use crate::interface::capabilities::{Capabilities, ClientRules, Sizing};
+use crate::interface::capabilities::{Capabilities, ClientRules, RoleWords, Sizing};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::{
     Cluster, CommonQuantity, CommonSetting, Contents, DiskView, Knob, Model, NodeCount, NodeState, StateView,
@@ -97,7 +97,11 @@ impl Model for LockService {
         ..built_in_hooks!(LockService)
     };
 
-    const SETTINGS: &'static [CommonSetting] = &[CommonSetting::NoReplicas];
+    const SETTINGS: &'static [CommonSetting] = &[
+        CommonSetting::NoReplicas,
+        CommonSetting::Below("refresh", "ttl"),
+        CommonSetting::Below("clock_margin", "ttl"),
+    ];
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)
@@ -164,7 +168,15 @@ impl Model for LockService {
 
 impl LockService {
     fn capabilities(&self) -> Capabilities<'_> {
-        Capabilities { sizing: Some(self), clients: Some(self), ..Capabilities::default() }
+        Capabilities { sizing: Some(self), clients: Some(self), roles: Some(self), ..Capabilities::default() }
+    }
+}
+
+impl RoleWords for LockService {
+    fn role_words(&self, _: Option<&str>) -> Vec<(&'static str, &'static str)> {
+        let (holds, waits) =
+            if self.purpose == Purpose::Leadership { ("leader", "follower") } else { ("holder", "waiting") };
+        vec![("leader", holds), ("follower", waits), ("holder", holds), ("waiting", waits)]
     }
 }
 

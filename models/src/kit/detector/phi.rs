@@ -14,24 +14,24 @@ use super::presets::{Akka, Cassandra};
 
 /// Settings of a phi accrual failure detector.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, default)]
 pub struct Phi {
     /// Value of φ at which a node is suspected. If the distribution fits, one suspicion in ten is wrong at 1, and one
-    /// in a thousand at 3.
+    /// in a thousand at 3. Default: 8.
     pub threshold: f64,
-    /// Number of recent heartbeat intervals used to fit the distribution.
+    /// Number of recent heartbeat intervals used to fit the distribution. Default: 1,000.
     pub window: u32,
     /// Initial estimate of the mean heartbeat interval. The initial standard deviation is a quarter of this. The
-    /// estimate is discarded after twenty real samples.
+    /// estimate is discarded after twenty real samples. Default: 1 s.
     #[serde(alias = "first")]
     pub first_heartbeat_estimate: SimDuration,
-    /// Lower bound on the fitted standard deviation.
+    /// Lower bound on the fitted standard deviation. Default: 100 ms.
     #[serde(alias = "deviation_min")]
     pub min_std_deviation: SimDuration,
     /// Extra time added to the fitted mean, for example to tolerate garbage collection pauses.
     #[serde(default, alias = "pause")]
     pub acceptable_pause: SimDuration,
-    /// Distribution fitted to the heartbeat intervals.
+    /// Distribution fitted to the heartbeat intervals. Default: `Normal`.
     #[serde(alias = "law")]
     pub distribution: IntervalDistribution,
     /// Whether the detector also learns from heartbeat intervals that were long enough to cause a suspicion. If so, the
@@ -39,6 +39,20 @@ pub struct Phi {
     /// exclude these intervals.
     #[serde(default, skip_serializing_if = "Option::is_none", alias = "outages")]
     pub learn_from_outages: Option<bool>,
+}
+
+impl Default for Phi {
+    fn default() -> Phi {
+        Phi {
+            threshold: 8.0,
+            window: 1_000,
+            first_heartbeat_estimate: SimDuration::secs(1),
+            min_std_deviation: SimDuration::ms(100),
+            acceptable_pause: SimDuration::ZERO,
+            distribution: IntervalDistribution::Normal,
+            learn_from_outages: None,
+        }
+    }
 }
 
 /// Assumed distribution of the intervals between heartbeats.

@@ -158,18 +158,25 @@ pub enum Context {
 
 /// Sloppy quorum settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, default)]
 pub struct Sloppy {
-    /// Time without a reply after which another node stands in for a replica.
+    /// Time without a reply after which another node stands in for a replica. Default: 500 ms.
     pub after: SimDuration,
     /// Interval at which a substitute node sends its hints, the writes that it stores for other replicas, to those
-    /// replicas (hinted handoff).
+    /// replicas (hinted handoff). Default: 1 s.
     #[serde(alias = "handoff")]
     pub handoff_interval: SimDuration,
     /// Whether a substitute node's acknowledgement counts towards the consistency level, as in Dynamo. In Cassandra it
     /// does not: levels other than `ANY` count replicas only. Default: true.
-    #[serde(default = "yes", alias = "hints_count")]
+    #[serde(alias = "hints_count")]
     pub hints_count_toward_quorum: bool,
+}
+
+impl Default for Sloppy {
+    fn default() -> Sloppy {
+        let (after, handoff_interval) = (SimDuration::ms(500), SimDuration::secs(1));
+        Sloppy { after, handoff_interval, hints_count_toward_quorum: true }
+    }
 }
 
 /// Failure detection by heartbeats.

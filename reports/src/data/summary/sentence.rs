@@ -48,11 +48,14 @@ pub(super) fn sentence(run: &Run<'_>) -> String {
         "fail" => text.push_str(", but a check failed"),
         _ => {}
     }
+    let metric = |name: &str| run.metrics.iter().find(|(other, _)| other == name).map(|(_, value)| *value);
+    if let Some(lost) = metric("lost_writes").filter(|lost| *lost > 0.0) {
+        return format!("{text}. The system lost at least {}.", counted(lost as u64, "acknowledged write"));
+    }
     if let Some(text) = starved_clients(record).map(|few| format!("{text}. {few}")) {
         return text;
     }
     const OUTAGE: &str = "outage_ms_longest";
-    let metric = |name: &str| run.metrics.iter().find(|(other, _)| other == name).map(|(_, value)| *value);
     let Some(ms) = metric(OUTAGE).filter(|ms| *ms > 0.0 && operations > 0) else { return text + "." };
     let resolution = resolution(OUTAGE, metric)
         .map(|(_, ms)| format!(" (resolution at this request rate: {})", duration(ms * 1e6)))

@@ -99,7 +99,13 @@ fn each_term_points_to_a_word_that_exists() {
     for term in Term::all() {
         let settings = [words(&term.setting), words(&term.choice)].concat();
         assert!(settings.iter().all(|word| Word::of(word).is_some() || is_member(word)), "{}", term.name);
-        assert!(term.fault.iter().all(|word| VERBS.iter().any(|verb| verb.name == word)), "{}", term.name);
+        assert!(
+            term.fault
+                .iter()
+                .all(|word| word == crate::format::surge::VERB || VERBS.iter().any(|verb| verb.name == word)),
+            "{}",
+            term.name
+        );
         assert!(term.model.iter().all(|word| library::healthy(word).is_some()), "{}", term.name);
         let fields = [&term.setting, &term.choice, &term.fault, &term.role, &term.model];
         for (field, table) in fields.into_iter().zip([SETTINGS, CHOICES, FAULTS, ROLES, MODELS]) {

@@ -52,8 +52,9 @@ impl Scenario {
         let is_requested = match Selection::parse(name) {
             Some(selection) => selection.whom.is_some() || metric::family(name).is_none(),
             None if name == AGREEMENT => self.model.get().constants().replicated,
-            None if name.starts_with("lost_writes") => self.appends(),
-            None => on_request::METRICS.iter().any(|metric| metric.name == name),
+            None if name.starts_with("lost_writes") => self.issues(OperationKind::Append),
+            None if on_request::is_staleness(name) => self.issues(OperationKind::Cas),
+            None => on_request::declared(name).is_some(),
         };
         is_requested && !self.requested_metrics().any(|own| own == name)
             || self.monitoring_for(name).is_some()
@@ -100,9 +101,9 @@ impl Scenario {
         is_reported.then_some(monitoring)
     }
 
-    fn appends(&self) -> bool {
+    fn issues(&self, wanted: OperationKind) -> bool {
         let mut operations = self.clients.iter().flat_map(|clients| &clients.workload.operations);
-        operations.any(|(kind, _)| *kind == OperationKind::Append)
+        operations.any(|(kind, _)| *kind == wanted)
     }
 }
 

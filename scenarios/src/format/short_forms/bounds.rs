@@ -3,16 +3,21 @@
 
 use checks::metric;
 use checks::metric::declaration::{Kind as MetricKind, Scope, Unit};
+use sim_core::SimDuration;
 
 use crate::format::schema::{CheckSpec, Scenario};
-use crate::metrics::MetricWords;
 use crate::metrics::requirement::{Requirement, name_in, parts};
+use crate::metrics::{MetricWords, Unresolved};
+use crate::syntax::write::children_mut;
 use crate::syntax::{Diagnostic, Document, Kind, Node, ParseError, read_node};
 
 const LISTS: [&str; 3] = ["checks", "demonstrates", "metrics"];
 
 /// Replaces each bound by its check, and each name in `metrics` by the full name.
 pub(super) fn expand(document: &mut Document) -> Result<(), Box<Diagnostic>> {
+    if document.root().field("checks").is_some_and(|checks| checks.items().iter().any(is_incomplete)) {
+        complete_checks(document.root_mut());
+    }
     let root = document.root();
     let has_short = |list: &&str| {
         root.field(list)
@@ -42,6 +47,36 @@ pub(super) fn expand(document: &mut Document) -> Result<(), Box<Diagnostic>> {
     monitoring.map_or(Ok(()), |line| document.apply(&line))
 }
 
+/// Returns whether a check is `no_QUANTITY`, or lacks the time that it needs.
+fn is_incomplete(check: &Node) -> bool {
+    let is_own = |word: &str| ["Converges", "ReplicasConverge", "Durable"].contains(&word);
+    matches!(&check.kind, Kind::Word(word) if is_own(word) || word.starts_with("no_"))
+}
+
+/// Reads `no_lost_writes` as a bound of 0, `durable` as that bound, and `converges` as doing so before the run ends.
+fn complete_checks(root: &mut Node) {
+    let Some(scenario) = outline(root) else { return };
+    let (words, is_replicated) = (scenario.metric_words(), scenario.model.get().constants().replicated);
+    let within = SimDuration(scenario.run.drain.0 / 4 * 3);
+    for check in
+        root.field_mut("checks").into_iter().flat_map(children_mut).filter(|check| is_incomplete(check))
+    {
+        let word = check.scalar().unwrap_or_default();
+        let quantity = if word == "Durable" { Some("lost_writes") } else { word.strip_prefix("no_") };
+        match quantity {
+            Some(name) if words.resolve(name).is_ok() => {
+                *check = Node::text(&format!("{name} <= 0"), check.span)
+            }
+            None if within == SimDuration::ZERO => {}
+            None if is_replicated => {
+                *check = Node::built(&format!("ReplicasConverge(\"{within}\")"), check.span)
+            }
+            None => *check = Node::text(&format!("convergence_time <= {within}"), check.span),
+            Some(_) => {}
+        }
+    }
+}
+
 /// Returns the bound that stands for a check, if one reads back as the same check.
 pub(crate) fn line(check: &CheckSpec) -> Option<String> {
     let (name, min, max) = match check {
@@ -66,7 +101,7 @@ fn short_text<'n>(list: &str, item: &'n Node) -> Option<&'n str> {
 }
 
 /// Returns the parts of the scenario that give the words their meaning.
-fn outline(root: &Node) -> Option<Scenario> {
+pub(super) fn outline(root: &Node) -> Option<Scenario> {
     let clients = root.field("clients").map_or(Some(Vec::new()), read_node)?;
     Some(Scenario {
         clients,
@@ -82,17 +117,17 @@ fn expand_list(list: &str, items: &mut Vec<Node>, words: &MetricWords) -> Result
             items.push(item);
             continue;
         };
-        let refuse =
-            |reason: String| ParseError::new(reason).at(item.span).within(format!("{list}[{index}]"));
+        let locate = |problem: ParseError| problem.at(item.span).within(format!("{list}[{index}]"));
+        let refuse = |reason: String| locate(ParseError::new(reason));
         if list == "metrics" {
-            let name = resolve(words, text).map_err(refuse)?;
+            let name = resolve(words, text).map_err(locate)?;
             items.push(Node::text(&name, item.span));
             names.push(name);
             continue;
         }
         text.parse::<Requirement>().map_err(refuse)?;
         let (mut text, place) = (text.to_string(), name_in(text));
-        let name = resolve(words, &text[place.clone()]).map_err(refuse)?;
+        let name = resolve(words, words.name_for(&text)).map_err(locate)?;
         text.replace_range(place, &name);
         let mut check = CheckSpec::of_bound(&text).map_err(refuse)?;
         // A bound replaces only the same side of an earlier range.
@@ -123,12 +158,17 @@ fn expand_list(list: &str, items: &mut Vec<Node>, words: &MetricWords) -> Result
     Ok(names)
 }
 
-fn resolve(words: &MetricWords, typed: &str) -> Result<String, String> {
-    let name = words.resolve(typed).map_err(|unresolved| unresolved.message)?;
+fn resolve(words: &MetricWords, typed: &str) -> Result<String, ParseError> {
+    let name = words.resolve(typed).map_err(|Unresolved { message, meant }| match meant {
+        Some(meant) => ParseError::new(message).correcting(typed, &meant),
+        None => ParseError::new(message).of_omission(),
+    })?;
     if metric::quantity(&name)
         .is_some_and(|own| own.scope == Scope::Study || own.kind == MetricKind::CheckFailures)
     {
-        return Err(format!("only a study measures {name}; give it to --metric or --require"));
+        return Err(ParseError::new(format!(
+            "only a study measures {name}; give it to `sweep` or `compare`"
+        )));
     }
     Ok(name)
 }

@@ -10,12 +10,14 @@ pub(crate) mod bounds;
 mod client_groups;
 pub(crate) mod common;
 mod contract;
+mod defaults;
 mod edges;
 mod entry_points;
 mod fault_lines;
 mod listing;
 mod node_count;
 pub(crate) mod other_names;
+mod outer_forms;
 mod ranges;
 mod reading;
 mod services;
@@ -29,7 +31,7 @@ pub use common::Word;
 pub(crate) use contract::contracted;
 pub(crate) use edges::apply;
 pub use fault_lines::{FaultLines, VERBS, Verb};
-pub(crate) use fault_lines::{Part, is_line, with_time};
+pub(crate) use fault_lines::{Part, duration_for, is_line, is_surge, with_factor, with_time};
 pub(crate) use listing::{ShortField, fields};
 pub use reading::Reading;
 #[cfg(not(target_arch = "wasm32"))]
@@ -77,6 +79,7 @@ pub(crate) fn expand(document: &mut Document, overrides: &[String]) -> Result<()
         fault_lines::expand(document)?;
     }
     of("faults").try_for_each(|line| fault_lines::apply(document, line))?;
+    fault_lines::expand_surges(document)?;
     bounds::expand(document)
 }
 

@@ -6,7 +6,7 @@ pub enum Reading {
     /// A name stands for one path, with the same value.
     Name { name: String, path: String },
     /// A common setting stands for these paths, with values that follow from its own.
-    Word { name: String, paths: Vec<String> },
+    Word { name: String, value: String, paths: Vec<String> },
     /// The model has a field with the name of a common setting, and that field has stayed as it was.
     Namesake { name: String, path: String },
     /// The name sets the rate of each client, not the load of all.
@@ -15,6 +15,8 @@ pub enum Reading {
     Follower(String),
     /// The faults from this index on have been added as lines.
     FaultsFrom(usize),
+    /// This line among the faults has changed the load.
+    Surge(String),
 }
 
 impl Reading {

@@ -5,12 +5,16 @@ use sim_core::{Describe as _, Distribution, Ratio};
 
 use super::common::{self, Word};
 use super::edges;
+use super::other_names::of_service;
 use crate::format::schema::FILE_SHAPE;
 use crate::format::schema::load::has_entry_points;
 use crate::syntax::{Document, Kind, Name, Node, ParseError, path_text};
 
 /// The fields that stand for steps, in the order of those steps, each with its step.
 pub(super) const STEPS: [(&str, &str); 3] = [("work", "Work"), ("calls", "Call"), ("errors", "Fail")];
+
+/// The workers of a short service that states none: so many that no request waits.
+const UNSTATED_WORKERS: &str = "10000";
 
 /// Replaces the short forms in a model's tree, but for the words of a whole service or the users.
 pub(super) fn expand(document: &mut Document) -> Result<(), ParseError> {
@@ -23,10 +27,16 @@ pub(super) fn expand(document: &mut Document) -> Result<(), ParseError> {
     else {
         return Ok(());
     };
-    if let Some(Node { kind: Kind::Map(services), .. }) = model.field_mut("services") {
+    let services = ["model", &name, "services"]
+        .into_iter()
+        .try_fold(FILE_SHAPE, |shape, name| Some(shape.member(name)?.shape));
+    if let (Some(Node { kind: Kind::Map(services), .. }), Some(Shape::Map(&[_, shape]))) =
+        (model.field_mut("services"), services)
+    {
         for (key, service) in services {
             let key = key.as_text().unwrap_or_default();
-            expand_service(document, service, calls).map_err(|wrong| wrong.within(key).within("services"))?;
+            expand_service(document, service, shape, calls)
+                .map_err(|wrong| wrong.within(key).within("services"))?;
         }
     }
     document.root_mut().set("model", model);
@@ -71,13 +81,27 @@ pub(super) fn take_words(root: &mut Node) -> Vec<(Name, Node)> {
 
 /// Returns whether a model's tree may have a short form, so that a long one need not be copied.
 fn is_short(node: &Node) -> bool {
-    let is_own =
-        |name: &str| ["work", "calls", "errors", "queue"].contains(&name) || Word::of(name).is_some();
+    let is_own = |name: &str| {
+        ["calls", "queue"].contains(&name)
+            || Word::of(name).is_some()
+            || ["work", "errors"].contains(&name)
+            || name != "workers" && of_service(name).is_some()
+    };
     matches!(&node.kind, Kind::Record(_, fields) if fields.iter().any(|(name, _)| is_own(&name.text)))
         || crate::syntax::write::children(node).any(is_short)
 }
 
-fn expand_service(document: &Document, service: &mut Node, calls: Shape) -> Result<(), ParseError> {
+fn expand_service(
+    document: &Document,
+    service: &mut Node,
+    shape: Shape,
+    calls: Shape,
+) -> Result<(), ParseError> {
+    rename_fields(service, shape)?;
+    if service.field("steps").or(service.field("routes")).or(service.field("workers")).is_none() {
+        service.field_or("workers", UNSTATED_WORKERS);
+        service.field_or("capacity", "Unknown()");
+    }
     if let Some(replicas) = service.take("replicas") {
         if service.field("instances").is_some() {
             return Err(
@@ -110,6 +134,25 @@ fn expand_service(document: &Document, service: &mut Node, calls: Shape) -> Resu
     }
     if let Some(span) = steps.first().map(|step| step.span) {
         service.set("steps", Node { span, kind: Kind::List(steps) });
+    }
+    Ok(())
+}
+
+/// Replaces the glossary's other names for a service's fields.
+fn rename_fields(service: &mut Node, shape: Shape) -> Result<(), ParseError> {
+    let Kind::Record(_, fields) = &mut service.kind else { return Ok(()) };
+    for index in 0..fields.len() {
+        let name = &fields[index].0;
+        let Some(field) =
+            of_service(&name.text).filter(|field| *field != name.text && shape.member(&name.text).is_none())
+        else {
+            continue;
+        };
+        if fields.iter().any(|(other, _)| other.text == field) {
+            return Err(ParseError::new(format!("`{}` and `{field}` are one setting; keep one", name.text))
+                .at(name.span));
+        }
+        fields[index].0.text = field.into();
     }
     Ok(())
 }

@@ -29,8 +29,19 @@ pub(crate) fn shortened(mut root: Node) -> Node {
         document.expand("faults", presets::lines).ok()?.read::<Scenario>().ok()
     };
     let Some(scenario) = read(&root) else { return root };
-    let steps: [&dyn Fn(&mut Node); 4] =
-        [&|root| shorten_values(&scenario, root), &shorten_services, &shorten_users, &lift];
+    let lift_without_clients = |root: &mut Node| {
+        if root.field("run").is_some() && root.field("clients").or(root.field("load")).is_none() {
+            root.field_or("clients", "[]");
+            lift(root);
+        }
+    };
+    let steps: [&dyn Fn(&mut Node); 5] = [
+        &|root| shorten_values(&scenario, root),
+        &shorten_services,
+        &shorten_users,
+        &lift,
+        &lift_without_clients,
+    ];
     for step in steps {
         let mut shorter = root.clone();
         step(&mut shorter);

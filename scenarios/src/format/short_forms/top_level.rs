@@ -3,14 +3,11 @@
 use sim_core::types::describe::{Member, Shape};
 
 use super::common::{self, Change, Word};
-use super::{other_names, services};
-use crate::format::library;
+use super::{defaults, other_names, outer_forms, services};
 use crate::format::schema::load::has_entry_points;
-use crate::format::schema::{DEFAULT_NETWORK, FILE_SHAPE, ModelSpec, registry};
+use crate::format::schema::{DEFAULT_NETWORK, FILE_SHAPE, registry};
 use crate::syntax::write::children;
-use crate::syntax::{
-    Document, Kind, Name, Node, ParseError, Step, path_text, read_node, steps_of, translate,
-};
+use crate::syntax::{Document, Kind, Name, Node, ParseError, Step, path_text, steps_of, translate};
 
 /// The records whose fields may stand at the top, after those of the model. An earlier one wins.
 const HOMES: [&str; 11] = [
@@ -27,11 +24,12 @@ const HOMES: [&str; 11] = [
     "cluster.clock",
 ];
 
-const DEFAULT_DURATION: &str = r#""30s""#;
+pub(super) fn shape_at(path: &str) -> Shape {
+    shape_below(FILE_SHAPE, path).unwrap_or(Shape::NOTHING)
+}
 
-fn shape_at(path: &str) -> Shape {
-    let member = |shape: Shape, name| Some(shape.member(name)?.shape);
-    path.split('.').try_fold(FILE_SHAPE, member).unwrap_or(Shape::NOTHING)
+fn shape_below(outer: Shape, path: &str) -> Option<Shape> {
+    path.split('.').try_fold(outer, |shape, name| Some(shape.member(name)?.shape))
 }
 
 fn field_at(path: &[Step]) -> Option<Member> {
@@ -53,7 +51,7 @@ pub(super) fn home_of(model: &str, key: &str) -> Option<(String, Shape)> {
     })
 }
 
-fn model_name(root: &Node) -> String {
+pub(super) fn model_name(root: &Node) -> String {
     root.field("model").and_then(Node::name).unwrap_or_default().into()
 }
 
@@ -65,7 +63,7 @@ pub(crate) fn keys(root: &Node) -> Vec<&'static str> {
 }
 
 /// Removes the fields that `is_meant` selects.
-fn take_fields(root: &mut Node, is_meant: impl Fn(&str, &Node) -> bool) -> Vec<(Name, Node)> {
+pub(super) fn take_fields(root: &mut Node, is_meant: impl Fn(&str, &Node) -> bool) -> Vec<(Name, Node)> {
     let Kind::Record(_, fields) = &mut root.kind else { return Vec::new() };
     fields.extract_if(.., |(name, value)| is_meant(&name.text, value)).collect()
 }
@@ -73,9 +71,9 @@ fn take_fields(root: &mut Node, is_meant: impl Fn(&str, &Node) -> bool) -> Vec<(
 /// Moves each key to the one place that has it, and expands the short form of services. The common settings and the keys of
 /// clients stay, in a form that needs no shape.
 pub(super) fn lift(document: &mut Document) -> Result<(), ParseError> {
+    outer_forms::open(document)?;
     imply_model(document.root_mut())?;
-    complete_model(document.root_mut());
-    open_clients(document)?;
+    defaults::complete_model(document.root_mut());
     let model = model_name(document.root());
     let mut keys = take_fields(document.root_mut(), |name, _| FILE_SHAPE.member(name).is_none());
     // A topology replaces the default link, and a key such as `web.retries` needs its service.
@@ -84,6 +82,10 @@ pub(super) fn lift(document: &mut Document) -> Result<(), ParseError> {
         let own = shape_at(&format!("model.{model}"));
         let meaning = other_names::meaning(own, &name.text, value.scalar().unwrap_or_default());
         if let Some(meaning) = meaning {
+            meaning
+                .selection(document.root())
+                .into_iter()
+                .for_each(|change| change.apply(document.root_mut()));
             meaning
                 .choice(value.scalar().unwrap_or_default())
                 .into_iter()
@@ -105,49 +107,14 @@ pub(super) fn lift(document: &mut Document) -> Result<(), ParseError> {
     services::expand(document)
 }
 
-/// Reads `clients: {count: 4, timeout: 1s}`, whose keys mean what they mean at the top, or else are one whole group.
-fn open_clients(document: &mut Document) -> Result<(), ParseError> {
-    let is_one = |clients: &Node| matches!(clients.kind, Kind::Map(_) | Kind::Record(None, _));
-    let Some((name, clients)) =
-        take_fields(document.root_mut(), |name, value| name == "clients" && is_one(value)).pop()
-    else {
-        return Ok(());
-    };
-    let fields = match &clients.kind {
-        _ if clients.field("workload").is_some() && clients.field("load").is_some() => {
-            let list = Node { span: clients.span, kind: Kind::List(vec![clients]) };
-            vec![(name, document.shaped(list, shape_at("clients")).map_err(|wrong| wrong.within("clients"))?)]
-        }
-        Kind::Record(_, fields) => fields.clone(),
-        Kind::Map(entries) => {
-            let name = |key: &Node| Name { text: key.scalar().unwrap_or_default().into(), span: key.span };
-            entries.iter().map(|(key, value)| (name(key), value.clone())).collect()
-        }
-        _ => Vec::new(),
-    };
-    for (name, value) in fields {
-        let name = if name.text == "count" { Name { text: "clients".into(), ..name } } else { name };
-        if Word::of(&name.text).is_some_and(|(_, word)| is_of_the_system(word)) {
-            return Err(ParseError::new(format!(
-                "`{}` is no setting of clients; move it to the top",
-                name.text
-            ))
-            .at(name.span));
-        }
-        refuse_repeated(document.root(), &name)?;
-        push(document.root_mut(), name, value);
-    }
-    Ok(())
-}
-
-fn is_of_the_system(word: Word) -> bool {
+pub(super) fn is_of_the_system(word: Word) -> bool {
     matches!(
         word,
         Word::Nodes | Word::Replicas | Word::Latency | Word::Loss | Word::ClockSkew | Word::Duration
     )
 }
 
-fn refuse_repeated(root: &Node, name: &Name) -> Result<(), ParseError> {
+pub(super) fn refuse_repeated(root: &Node, name: &Name) -> Result<(), ParseError> {
     let repeated = || ParseError::new(format!("`{}` is given twice; keep one", name.text)).at(name.span);
     root.field(&name.text).map_or(Ok(()), |_| Err(repeated()))
 }
@@ -161,6 +128,9 @@ fn place_of(root: &Node, model: &str, key: &str) -> (Option<Vec<Step>>, Shape) {
     {
         let shape = shape_at(&format!("model.{model}.{}", path.replace("[0]", "")));
         return (Some(steps_of(&format!("model.{model}.{path}"))), shape);
+    }
+    if let Some(shape) = Some(key).filter(|key| key.contains('.')).and_then(|key| shape_below(own, key)) {
+        return (Some(steps_of(&format!("model.{model}.{key}"))), shape);
     }
     if let Some((part, field)) = key.rsplit_once('.') {
         let above = if part == "users" { vec!["model", "users"] } else { vec!["model", "services", part] };
@@ -180,7 +150,7 @@ fn place_of(root: &Node, model: &str, key: &str) -> (Option<Vec<Step>>, Shape) {
     }
 }
 
-fn push(root: &mut Node, name: Name, value: Node) {
+pub(super) fn push(root: &mut Node, name: Name, value: Node) {
     if let Kind::Record(_, fields) = &mut root.kind {
         fields.push((name, value));
     }
@@ -201,20 +171,6 @@ fn imply_model(root: &mut Node) -> Result<(), ParseError> {
     let model = Node::built(&format!("{}()", model.name), services.head());
     root.set("model", model);
     Ok(())
-}
-
-/// A model that cannot do without settings has those of its healthy scenario, if the file states only its name.
-fn complete_model(root: &mut Node) {
-    let (name, span) = (model_name(root), root.head());
-    let is_bare = root.field("model").is_some_and(|model| children(model).next().is_none());
-    if is_bare
-        && !has_entry_points(&name)
-        && let Some(healthy) = library::healthy(&name)
-        && read_node::<ModelSpec>(&Node::built(&format!("{name}()"), span)).is_none()
-        && let Some(model) = library::model(healthy)
-    {
-        root.set("model", Node::of(&model, span));
-    }
 }
 
 fn put(root: &mut Node, path: &[Step], value: Node) -> Result<(), ParseError> {
@@ -280,13 +236,12 @@ impl Settings {
             return Err(ParseError::new("`rate` is that of each client, and `load` that of all; keep one")
                 .at(rate.span));
         }
-        if let Some((_, value)) = words.iter().find(is_of_clients).or(of_clients.first()) {
-            common::add_default_clients(root, value)?;
-        }
+        let of_clients_at = words.iter().find(is_of_clients).or(of_clients.first()).map(|(_, value)| value);
+        defaults::add_clients(root, &model, of_clients_at)?;
         if !words.iter().any(|(name, _)| Word::of(&name.text) == Some(("", Word::Duration)))
             && !model.is_empty()
         {
-            root.field_or("run", "()").and_then(|run| run.field_or("duration", DEFAULT_DURATION));
+            defaults::add_duration(root, &model);
         }
         Ok(Settings { words, of_clients })
     }
@@ -310,7 +265,7 @@ impl Settings {
         for (name, value) in self.words {
             set_word(root, &name, &value).map_err(|wrong| wrong.within(&name.text))?;
         }
-        add_default_nodes(root, &model);
+        defaults::add_nodes(root, &model);
         if let Some(before) = before {
             let stated = root.clone();
             let is_stated = |path: &[Step]| stated.at(path).is_some_and(|value| value.span != stated.head());
@@ -334,17 +289,4 @@ fn set_word(root: &mut Node, name: &Name, value: &Node) -> Result<(), ParseError
         change.apply(root);
     }
     Ok(())
-}
-
-/// A model whose nodes are all alike has as many as in its healthy scenario.
-fn add_default_nodes(root: &mut Node, model: &str) {
-    let path = steps_of("cluster.nodes");
-    if root.at(&path).is_none()
-        && common::nodes_path_of(root).as_ref() == Some(&path)
-        && !has_entry_points(model)
-        && let Some(nodes) = library::healthy(model).and_then(library::nodes)
-    {
-        let value = Node::of(&nodes, root.head());
-        Change { path, value }.apply(root);
-    }
 }

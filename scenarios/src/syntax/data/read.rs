@@ -295,6 +295,10 @@ fn content_of(tag: Name, content: Node, shape: Shape) -> Read<Kind> {
                 Err(problem.help(format!("write `{}: {{{first}: …}}`", tag.text)))
             }
         },
+        // A name in lower case may be a short form.
+        Shape::Plain(..) if is_null(&content) && tag.text.starts_with(char::is_lowercase) => {
+            Ok(Kind::Word(tag.text))
+        }
         Shape::Plain(..) | Shape::Named(_) if is_null(&content) => {
             let problem = ParseError::new(format!("`{}` needs a value", tag.text)).at(tag.span);
             Err(problem.help(format!("write `{{{}: …}}`", tag.text)))

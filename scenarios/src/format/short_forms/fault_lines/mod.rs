@@ -2,6 +2,7 @@
 
 mod cast;
 mod read;
+mod surges;
 #[cfg(all(test, feature = "consensus", feature = "messaging", feature = "services"))]
 mod tests;
 mod verbs;
@@ -15,7 +16,9 @@ use crate::format::presets;
 use crate::syntax::write::{on_one_line, tree};
 use crate::syntax::{Diagnostic, Document, Kind, Node, ParseError};
 use cast::Cast;
-pub(crate) use read::with_time;
+pub(crate) use read::{duration_for, with_time};
+pub(super) use surges::expand as expand_surges;
+pub(crate) use surges::{is_surge, with_factor};
 pub use verbs::{VERBS, Verb};
 pub use write::FaultLines;
 pub(crate) use write::Part;
@@ -41,16 +44,25 @@ pub(super) fn expand(document: &mut Document) -> Result<(), Box<Diagnostic>> {
 
 /// Returns whether a text begins with a verb, unlike a plan's name or a long form.
 pub(crate) fn is_line(text: &str) -> bool {
-    verbs::find(&Vec::from_iter(text.split_whitespace())).is_some()
+    verbs::find(&Vec::from_iter(text.split_whitespace())).is_some() || is_surge(text)
 }
 
 /// Returns `None` for an item that has the long form.
 fn long_form(item: &Node, cast: &LazyCell<Cast, impl FnOnce() -> Cast>) -> Result<Option<Node>, ParseError> {
     match item.as_text().filter(|text| presets::lines(text).is_none()) {
         Some(name) if let Some(plan) = presets::find(name) => Ok(Some(Node::built(&plan.word(), item.span))),
+        Some(line) if is_surge(line) => Ok(None),
         Some(line) => {
             let fault = read::line(line, cast).map_err(|problem| problem.at(item.span))?;
             Ok(Some(Node::of(&fault, item.span)))
+        }
+        None if matches!(item.kind, Kind::Record(None, _))
+            && item.field("when").is_none()
+            && item.field("at").is_some() =>
+        {
+            Err(ParseError::new("a fault is one line")
+                .at(item.head())
+                .help("write `crash leader at 5s for 2s`"))
         }
         None => {
             let is_words =

@@ -6,7 +6,7 @@ use sim_core::{Distribution, Ratio, SimDuration, Target};
 use super::cast::Cast;
 use super::verbs::{self, SHAPES, VERBS, Words};
 use super::whom;
-use crate::format::presets::PRESETS;
+use crate::format::presets::{self, PRESETS};
 use crate::syntax::{ParseError, distributions, nearest};
 
 /// The end of a fault that recurs and never heals.
@@ -15,11 +15,11 @@ pub(super) const LASTING: &str = "until the end";
 const KEYWORDS: [&str; 6] = ["at", "after", "from", "every", "for", "until"];
 
 #[derive(Default)]
-struct Times {
-    at: Option<SimDuration>,
-    every: Option<Distribution>,
-    duration: Option<Distribution>,
-    until: Option<SimDuration>,
+pub(super) struct Times {
+    pub(super) at: Option<SimDuration>,
+    pub(super) every: Option<Distribution>,
+    pub(super) duration: Option<Distribution>,
+    pub(super) until: Option<SimDuration>,
     is_lasting: bool,
 }
 
@@ -27,13 +27,7 @@ pub(super) fn line(text: &str, cast: &Cast) -> Result<PlannedFault, ParseError> 
     let spaced = text.replace('|', " | ").replace(',', " ");
     let words: Vec<&str> = spaced.split_whitespace().collect();
     let Some((verb, sample, length)) = verbs::find(&words) else { return Err(unknown_verb(&words, cast)) };
-    // `from` begins a time only if one follows.
-    let is_clause = |index: &usize| {
-        let is_time = || words.get(index + 1).is_some_and(|next| next.starts_with(char::is_numeric));
-        KEYWORDS.contains(&words[*index]) && (words[*index] != "from" || is_time())
-    };
-    let end = (length..words.len()).find(is_clause).unwrap_or(words.len());
-    let times = times(&words[end..])?;
+    let (end, times) = times_in(&words, length)?;
     let mut rest = Words(words[length..end].to_vec());
     let (target, fault) = if matches!(verb, "partition" | "isolate") {
         partition(rest, verb == "isolate", cast)?
@@ -51,6 +45,34 @@ pub(super) fn line(text: &str, cast: &Cast) -> Result<PlannedFault, ParseError> 
         (whom::read(&rest.0, cast)?.unwrap_or_else(|| whom::narrowed(default_target(&fault), cast)), fault)
     };
     planned(times, target, fault, cast)
+}
+
+/// Reads the times of a line whose verb has `length` words. Returns the index of their first word too.
+pub(super) fn times_in(words: &[&str], length: usize) -> Result<(usize, Times), ParseError> {
+    // `from` begins a time only if one follows.
+    let is_clause = |index: &usize| {
+        let is_time = || words.get(index + 1).is_some_and(|next| next.starts_with(char::is_numeric));
+        KEYWORDS.contains(&words[*index]) && (words[*index] != "from" || is_time())
+    };
+    let end = (length..words.len()).find(is_clause).unwrap_or(words.len());
+    Ok((end, times(&words[end..])?))
+}
+
+/// Returns `usual`, or a longer duration if a fault would begin or end after that. The run then goes on after the fault.
+pub(crate) fn duration_for<'l>(lines: impl Iterator<Item = &'l str>, usual: SimDuration) -> SimDuration {
+    let needed = |line: &str| {
+        let (_, times) = times_in(&Vec::from_iter(line.split_whitespace()), 1).ok()?;
+        let length = times.duration.and_then(|length| length.mean()).unwrap_or_default();
+        let first = times.at.or_else(|| times.every?.mean());
+        let start = first.unwrap_or(SimDuration(usual.0 / 3));
+        let end = times.until.unwrap_or(start.saturating_add(length));
+        let longer = match (first, times.until) {
+            (None, None) => SimDuration(length.0.saturating_mul(3)),
+            _ => end.saturating_add(SimDuration(usual.0 / 2)),
+        };
+        (start >= usual || end > usual).then_some(longer)
+    };
+    lines.filter_map(needed).fold(usual, Ord::max)
 }
 
 /// Returns a line whose clause `at`, `every` or `for` has this value.
@@ -85,6 +107,9 @@ fn unknown_verb(words: &[&str], cast: &Cast) -> ParseError {
         .help("a fault is one line, as in `crash leader at 5s for 2s`");
     // A later word may be the verb, as in `packet loss 10%` or `leader crash`.
     let later = (1..words.len()).find_map(|start| Some((start, verbs::find(&words[start..])?)));
+    if let Some(plan) = words.get(..2).and_then(|name| presets::find(&name.join("-"))) {
+        return problem.correcting(&words.join(" "), plan.name);
+    }
     match (nearest(typed, verbs().chain(plans)), later) {
         (Some(meant), _) => problem.correcting(typed, meant),
         (None, Some((start, (verb, _, length)))) => {
@@ -175,6 +200,16 @@ fn planned(times: Times, target: Target, fault: Fault, cast: &Cast) -> Result<Pl
 fn partition(mut words: Words<'_>, is_isolated: bool, cast: &Cast) -> Result<(Target, Fault), ParseError> {
     let (clients, share) = (words.phrase("with clients"), words.after("dropping").unwrap_or(Ratio::ONE));
     let stated = words.choice(&SHAPES);
+    // The other side of `leader from followers` is the rest.
+    if let Some(from) = words.0.iter().position(|word| matches!(*word, "|" | "from"))
+        && let [rest] | ["the", rest] = words.0[from + 1..]
+        && (["rest", "others"].contains(&rest)
+            || from > 0
+                && side_of(&words.0[..from], cast).is_err()
+                && ["followers", "replicas", "backups", "majority"].contains(&rest))
+    {
+        words.0.truncate(from);
+    }
     let (target, shape) = if words.0.iter().any(|word| matches!(*word, "|" | "from")) && stated.is_none() {
         let sides = words.0.split(|word| matches!(*word, "|" | "from")).map(|side| side_of(side, cast));
         (None, PartitionShape::Groups(sides.collect::<Result<_, _>>()?))

@@ -191,7 +191,10 @@ pub(super) fn read(verb: &str, words: &mut Words<'_>) -> Option<Fault> {
         "stale" => Fault::Stale(words.amount()?),
         "hot_key" => Fault::HotKey(words.amount()?),
         "buggify" => Fault::Buggify(words.amount()?),
-        "lie" => Fault::Lie { kind: words.choice(&LIES)?, share: words.amount().unwrap_or(Ratio::ONE) },
+        "lie" => Fault::Lie {
+            kind: words.choice(&LIES).unwrap_or(ByzantineMode::Equivocate),
+            share: words.amount().unwrap_or(Ratio::ONE),
+        },
         "errors" => Fault::Errors(words.amount()?),
         "disk_full" => Fault::DiskFull,
         "stall" => Fault::Stall(words.choice(&STALLS)?),

@@ -2,20 +2,28 @@
 
 use std::ops::Range;
 
-use scenarios::format::schema::Scenario;
 use sim_core::clients::load::Arrivals;
 use sim_core::{Load, SimDuration};
+
+use crate::format::schema::Scenario;
+
+/// The first word of a surge's line among the faults.
+pub const VERB: &str = "surge";
 
 /// A repeating curve is written out up to this many points.
 const POINTS_MAX: usize = 10_000;
 
 type Point = (SimDuration, f64);
 
-pub(super) fn is_possible(scenario: &Scenario) -> bool {
+/// Returns whether some clients have a rate to multiply.
+#[must_use]
+pub fn is_possible(scenario: &Scenario) -> bool {
     scenario.clients.iter().any(|group| matches!(group.load, Load::Open { .. } | Load::Curve { .. }))
 }
 
-pub(super) fn overrides(scenario: &Scenario, during: Range<SimDuration>, factor: f64) -> Vec<String> {
+/// Returns the overrides that multiply each rate by `factor`.
+#[must_use]
+pub fn overrides(scenario: &Scenario, during: Range<SimDuration>, factor: f64) -> Vec<String> {
     let end = scenario.run.schedule().stop_at;
     let mut lines = Vec::new();
     for (index, group) in scenario.clients.iter().enumerate() {
