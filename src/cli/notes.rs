@@ -68,6 +68,7 @@ pub fn completion(completion: Completion<'_>) {
         Completion::SameWork { overrides } => {
             say!("squall: all models get the same work:{}", as_options(overrides))
         }
+        Completion::Duration { line } => say!("squall: a setting follows: {line}"),
         Completion::Check { addition, scenario } => {
             let place = scenario.map_or(String::new(), |name| format!(" to {name}"));
             say!("squall: adding the check{place}, as with --set {}", quoted(addition));

@@ -25,6 +25,8 @@ pub enum CommonSetting {
     AtMost(&'static str, &'static str),
     /// The first time is below the second. If a command changes one past the other, the other keeps their ratio.
     Below(&'static str, &'static str),
+    /// The first time is a part of the second. If a command shortens the second, the first keeps its share.
+    PartOf(&'static str, &'static str),
     /// If a command changes `nodes`, this field gets the function's value, from its old value and the old and new `nodes`.
     FollowsNodes(&'static str, fn(u32, [u32; 2]) -> u32),
 }

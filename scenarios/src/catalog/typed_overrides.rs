@@ -1,15 +1,16 @@
 //! Turns the overrides that a user types into overrides with full paths: common settings, short names and faults.
 
 use sim_core::faults::PlannedFault;
-use sim_core::{Describe as _, Routing};
+use sim_core::{Describe as _, Routing, SimDuration};
 
 use super::short_names;
 use crate::format::error::ScenarioError;
+use crate::format::schema::{CheckSpec, Scenario};
 use crate::format::short_forms::common::{self, Change};
 use crate::format::short_forms::other_names;
 use crate::format::short_forms::{self, FaultLines, Part, Reading, Word};
 use crate::format::validated::ValidScenario;
-use crate::syntax::{Document, Node, ParseError, SourceSpan, Step, path_steps, path_text};
+use crate::syntax::{Document, Node, ParseError, SourceSpan, Step, letters, path_steps, path_text};
 use sim_core::types::describe::Shape;
 
 /// The name that adds a fault, and whose parts change the last one: `fault.for=4s`.
@@ -63,11 +64,7 @@ pub fn expand(scenario: ValidScenario, overrides: &[String]) -> Result<Expanded,
     let sets = |word: Word| overrides.iter().any(|line| name_of(line) == word.name());
     // The load that a file states stays, among however many clients.
     let kept_load = stated_load.filter(|_| sets(Word::Clients) && !sets(Word::Load));
-    let faults = overrides.iter().filter_map(|line| line.strip_prefix(FAULT)?.strip_prefix('='));
-    let usual = expansion.valid.scenario.run.duration;
-    let needed = short_forms::duration_for(faults, usual);
-    if needed > usual && !overrides.iter().any(|line| name_of(line).ends_with(Word::Duration.name())) {
-        let line = format!("run.duration={needed}");
+    if let Some(line) = longer_run(&expansion.valid.scenario, overrides) {
         expansion.read(Reading::Follower(line.clone()));
         expansion.push(line);
     }
@@ -84,6 +81,25 @@ pub fn expand(scenario: ValidScenario, overrides: &[String]) -> Result<Expanded,
     Ok(expansion.with_followers(&before))
 }
 
+/// Returns the override that lengthens the run, if the faults of `overrides` would outlast it and they state no duration.
+#[must_use]
+pub fn longer_run(scenario: &Scenario, overrides: &[String]) -> Option<String> {
+    let named = |name: &'static str| {
+        overrides.iter().filter(move |line| name_of(line) == name).map(|line| value_of(line))
+    };
+    if named(Word::Duration.name()).chain(named("run.duration")).next().is_some() {
+        return None;
+    }
+    let mut lines: Vec<String> = named(FAULT).map(String::from).collect();
+    for (name, part) in [("fault.at", "at"), ("fault.every", "every"), ("fault.for", "for")] {
+        let Some(value) = named(name).max_by_key(|value| value.parse::<SimDuration>().ok()) else { continue };
+        let last = lines.pop().or_else(|| FaultLines::of(scenario).line(scenario.faults.last()?))?;
+        lines.push(short_forms::with_time(&last, part, value));
+    }
+    let needed = short_forms::duration_for(lines.iter().map(String::as_str), scenario.run.duration);
+    (needed > scenario.run.duration).then(|| format!("run.duration={needed}"))
+}
+
 fn name_of(line: &str) -> &str {
     line.split_once('=').map_or("", |(path, _)| path.trim_end_matches('+').trim())
 }
@@ -95,6 +111,10 @@ fn value_of(line: &str) -> &str {
 impl Expansion {
     fn add(&mut self, line: &str) -> Result<(), ScenarioError> {
         let (name, value) = (name_of(line), value_of(line));
+        let is_listed = |check: &CheckSpec| letters(&check.name()) == letters(value);
+        if line.starts_with("checks+=") && self.valid.scenario.checks.iter().any(is_listed) {
+            return Ok(());
+        }
         if name == FAULT {
             let first = self.document.root().field("faults").map_or(0, |faults| faults.items().len());
             self.read(match short_forms::is_surge(value) {

@@ -11,6 +11,7 @@ A fault is one line, after --fault or in `faults:`: VERB [WHOM] [AMOUNT] [at T] 
 WHOM is a node, role, service or zone, a count such as `2 followers`, or `minority`, `majority` or `all`.
 Without `at`, it begins after a third of the run. Without `for`, it heals at the end of `duration`,
 or with `every` after half the interval.
+`surge 3x at 5s for 10s` multiplies the load.
 --vary changes the last one by fault.at, fault.every, fault.for, fault.whom or fault.amount.";
 
 /// Returns the beginning of a line for each verb of a kind of fault, such as `slow WHOM 3x` for `Slow`.

@@ -3,9 +3,9 @@
 //! Each function follows the [`Shape`] of the value, because an alias means different things in different types:
 //! `least` stands for `min` in a concurrency limit, and for `minimum_calls` in a circuit breaker.
 
-use sim_core::types::describe::{Description, Member, Shape};
 use sim_core::Describe as _;
 use sim_core::clients::ConsistencyLevels;
+use sim_core::types::describe::{Description, Member, Shape};
 
 use crate::synonyms::{CHOICES, letters};
 use crate::syntax::data::has_fields;

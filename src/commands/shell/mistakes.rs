@@ -90,7 +90,7 @@ pub fn after_usage(error: &clap::Error) -> String {
         [&all[..index], &[option.into(), value], &all[index + length..]].concat()
     };
     let mut candidates = Vec::new();
-    for command in ["explore", "sweep"].into_iter().filter(|_| all[1] == "run") {
+    for command in ["explore", "sweep", "compare"].into_iter().filter(|_| all[1] == "run") {
         candidates.push([&all[..1], &[command.into()], &all[2..]].concat());
     }
     if let Some(value) = value {

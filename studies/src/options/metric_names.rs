@@ -8,6 +8,7 @@ use checks::metric::{self, is_known};
 use indexmap::{IndexMap, IndexSet};
 use models::interface::CommonQuantity;
 use scenarios::campaigns::MARK_PREFIX;
+use scenarios::catalog::typed_overrides::{FAULT, longer_run};
 use scenarios::format::error::ScenarioError;
 use scenarios::format::escape::quoted;
 use scenarios::format::schema::CheckSpec;
@@ -28,6 +29,8 @@ pub enum Completion<'a> {
     Metric { typed: &'a str, full: &'a str, definition: &'a str },
     /// An override adds a check to one scenario, or else to all.
     Check { addition: &'a str, scenario: Option<&'a str> },
+    /// This override makes all runs long enough for the varied faults.
+    Duration { line: &'a str },
     /// These overrides give the healthy scenarios of several models the same work.
     SameWork { overrides: &'a [String] },
 }
@@ -135,6 +138,18 @@ impl<'a> Resolver<'a> {
         }
         text.replace_range(place, &full);
         Ok(())
+    }
+
+    /// Gives all candidates a run that is long enough for each of the varied faults, which are overrides.
+    pub(crate) fn fit_duration(&mut self, varied: impl Iterator<Item = String>) {
+        let (shared, all) =
+            (self.overrides.len(), Vec::from_iter(self.overrides.iter().cloned().chain(varied)));
+        let is_fault = |line: &String| line.starts_with(FAULT);
+        let mut longer = self.scenarios.iter().filter_map(|own| longer_run(&own.loaded.scenario, &all));
+        if let Some(line) = longer.find(|_| all[shared..].iter().any(is_fault)) {
+            (self.on_completion)(Completion::Duration { line: &line });
+            self.overrides.push(line);
+        }
     }
 
     fn name_for<'t>(&self, text: &'t str) -> &'t str {

@@ -55,6 +55,20 @@ pub enum Unit {
 /// Default number of grid points in a range.
 const DEFAULT_LEVELS: usize = 5;
 
+impl Parameter {
+    /// Returns an override for each value of a list, or for each end of a range of times.
+    pub(crate) fn extremes(&self) -> Vec<String> {
+        let values = match &self.values {
+            Values::List(values) => values.clone(),
+            Values::Range(Range { low, high, unit: Unit::Time, .. }) => {
+                [low, high].map(|ns| format!("{ns:.0}ns")).into()
+            }
+            Values::Range(_) => Vec::new(),
+        };
+        Vary { path: self.path.clone(), values }.overrides()
+    }
+}
+
 impl FromStr for Parameter {
     type Err = String;
 

@@ -9,6 +9,13 @@ pub struct Vary {
     pub values: Vec<String>,
 }
 
+impl Vary {
+    /// Returns the override for each value.
+    pub(crate) fn overrides(&self) -> Vec<String> {
+        self.values.iter().map(|value| format!("{}={value}", self.path)).collect()
+    }
+}
+
 impl std::str::FromStr for Vary {
     type Err = String;
 

@@ -102,6 +102,7 @@ fn resolve_names(
 ) -> Result<TypedNames, ScenarioError> {
     let mut resolver =
         Resolver::new([(request.scenario.as_str(), &[][..])], &mut request.overrides, on_completion);
+    resolver.fit_duration(request.vary.iter().flat_map(Parameter::extremes));
     let goals = request.minimize.iter_mut().chain(&mut request.maximize).chain(&mut request.pareto);
     request.metrics.iter_mut().chain(goals).try_for_each(|text| resolver.metric_or_check(text))?;
     request.bounds.iter_mut().try_for_each(|bound| resolver.bound(bound))?;

@@ -50,7 +50,10 @@ pub(crate) const METRICS: &[Declared] = &[
         "detectors: mean duration of a false suspicion; the end of the run truncates open ones",
     ),
     ACCURACY.more("accuracy", "detectors: share of the observation time in which a live node is trusted"),
-    FALSE_POSITIVES.less("false_positives", "membership: declarations of death of live members"),
+    FALSE_POSITIVES.less(
+        "false_positives",
+        "declarations of death of live members; without a membership, the false suspicions",
+    ),
     FALSE_POSITIVES
         .less("false_positives_healthy", "membership: false positives about members that no fault targeted"),
     FALSE_POSITIVES

@@ -27,8 +27,11 @@ pub(crate) use values::downtime;
 /// Prefix of the metrics that count marks (named events that a model reports).
 pub const MARK_PREFIX: &str = "mark_";
 
+/// Any model with a failure detector has this metric on request. One without a membership counts its false suspicions.
+pub const FALSE_POSITIVES: &str = "false_positives";
+
 /// The lag of consumers as a time.
-pub const LAG_TIME: &str = "lag_time_ms_max";
+pub const LAG_TIME: &str = "lag_time_ms";
 
 pub(crate) const DOWNTIME_RESOLUTION: &str = "downtime_resolution_ms";
 
@@ -121,6 +124,7 @@ pub fn measure(name: &str, record: &Record, phases: &Phases, load: &Range<Time>,
                 .or_else(|| logs::repeated(record)),
             "lag_max" => of_groups(metrics, "lag_<group>_max").reduce(f64::max),
             "lag_mean" => of_groups(metrics, "lag_<group>_mean").reduce(f64::max),
+            FALSE_POSITIVES => Some(metrics.get("mistakes").copied().unwrap_or(0.0)),
             LAG_TIME => {
                 let upper = of_groups(upper_bounds, QUEUE_AGE).reduce(f64::max);
                 let value = of_groups(metrics, QUEUE_AGE).reduce(f64::max);

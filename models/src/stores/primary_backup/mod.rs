@@ -35,7 +35,9 @@ use sim_core::{Call, ConfigError, EpochName, Node, NodeGroup, Peer, RoleClass, T
 use crate::interface::capabilities::{Capabilities, FaultWarnings, Sizing};
 use crate::interface::hooks::{ModelHooks, built_in_hooks};
 use crate::interface::surviving_writes::SurvivingWrites;
-use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary};
+use crate::interface::{
+    Cluster, CommonSetting, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary,
+};
 use crate::kit::lease::{GrantConfig, Rule, Service};
 use crate::stores::knobs::SOONER;
 pub use config::{Commit, Confirm, Fencing, Reads, Replication, WaitPoint};
@@ -100,6 +102,11 @@ impl Model for Replication {
         messages: <Member as Node>::MESSAGE_KINDS,
     });
 
+    const SETTINGS: &'static [CommonSetting] = &[
+        CommonSetting::PartOf("loop_wait", "ttl"),
+        CommonSetting::PartOf("retry_timeout", "ttl"),
+        CommonSetting::PartOf("safety_margin", "ttl"),
+    ];
     const REPLICATED: bool = true;
     const HOOKS: ModelHooks<Self> = ModelHooks {
         position: Some(|node| node.database().map(|database| database.log.end())),

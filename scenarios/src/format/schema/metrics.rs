@@ -2,7 +2,7 @@
 
 use checks::metric;
 use checks::metric::declaration::{Kind, Unit};
-use checks::metric::on_request::{self, Figure, Selection, is_kind_or_client};
+use checks::metric::on_request::{self, FALSE_POSITIVES, Figure, Selection, is_kind_or_client};
 use checks::properties::bounds::OPEN_END;
 use models::interface::CommonQuantity;
 use sim_core::clients::workload::OperationKind;
@@ -53,6 +53,7 @@ impl Scenario {
             Some(selection) => selection.whom.is_some() || metric::family(name).is_none(),
             None if name == AGREEMENT => self.model.get().constants().replicated,
             None if name.starts_with("lost_writes") => self.issues(OperationKind::Append),
+            None if name == FALSE_POSITIVES => self.may_measure(name),
             None if on_request::is_staleness(name) => self.issues(OperationKind::Cas),
             None => on_request::declared(name).is_some(),
         };
@@ -68,7 +69,11 @@ impl Scenario {
     /// Returns whether a run may measure this metric on request. A log that deletes old records has lost none of them.
     pub(crate) fn may_measure(&self, name: &str) -> bool {
         let declares_losses = || self.model.get().quantities().iter().any(|(_, own)| *own == "lost_writes");
-        self.has_metric(name) && (!name.starts_with("lost_writes") || declares_losses())
+        let detects =
+            || self.model.get().quantities().iter().any(|(own, _)| *own == CommonQuantity::DetectionTime);
+        self.has_metric(name)
+            && (!name.starts_with("lost_writes") || declares_losses())
+            && (name != FALSE_POSITIVES || detects())
     }
 
     /// Returns the override that makes the parts of a graph report their metrics, unless they already do.

@@ -42,11 +42,10 @@ pub(super) fn add_nodes(root: &mut Node, model: &str) {
 }
 
 /// Adds clients to a file that has none, if it has a setting of clients, or if its checks need operations. The run then
-/// has the time to drain that those clients need.
+/// has the `recovery` and the `drain` in which those checks get their evidence.
 pub(super) fn add_clients(root: &mut Node, model: &str, setting: Option<&Node>) -> Result<(), ParseError> {
-    let has_clients = |root: &Node| root.field("clients").is_some();
     // A long file states its duration in `run`, and has only the clients that it lists.
-    let is_short = root.at(&steps_of("run.duration")).is_none() && !has_clients(root);
+    let is_short = root.at(&steps_of("run.duration")).is_none() && root.field("clients").is_none();
     let asked = ["checks", "metrics"].into_iter().filter_map(|list| root.field(list)).flat_map(Node::items);
     let check = asked
         .filter(|_| is_short && root.field("load").is_none())
@@ -54,10 +53,11 @@ pub(super) fn add_clients(root: &mut Node, model: &str, setting: Option<&Node>) 
     let Some(cause) = setting.or(check).cloned() else { return Ok(()) };
     common::add_default_clients(root, &cause)?;
     if let Some(run) =
-        library::healthy(model).and_then(library::run).filter(|_| is_short && has_clients(root))
+        library::healthy(model).filter(|_| is_short && !has_entry_points(model)).and_then(library::run)
     {
-        let drain = format!("\"{}\"", run.drain);
-        root.field_or("run", "()").and_then(|run| run.field_or("drain", &drain));
+        for (field, time) in [("recovery", run.recovery), ("drain", run.drain)] {
+            root.field_or("run", "()").and_then(|run| run.field_or(field, &format!("\"{time}\"")));
+        }
     }
     Ok(())
 }

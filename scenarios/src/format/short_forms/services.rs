@@ -97,13 +97,14 @@ fn expand_service(
     shape: Shape,
     calls: Shape,
 ) -> Result<(), ParseError> {
+    let is_default = |value: &Node| value.span == document.root().head();
     rename_fields(service, shape)?;
     if service.field("steps").or(service.field("routes")).or(service.field("workers")).is_none() {
         service.field_or("workers", UNSTATED_WORKERS);
         service.field_or("capacity", "Unknown()");
     }
     if let Some(replicas) = service.take("replicas") {
-        if service.field("instances").is_some() {
+        if service.field("instances").is_some_and(|own| !is_default(own)) {
             return Err(
                 ParseError::new("`replicas` and `instances` are one setting; keep one").at(replicas.span)
             );
@@ -119,6 +120,18 @@ fn expand_service(
     let mut steps = Vec::new();
     for ((field, step), shape) in STEPS.into_iter().zip([Distribution::SHAPE, calls, Ratio::SHAPE]) {
         let Some(value) = service.take(field) else { continue };
+        // A key such as `stock.work` changes a service of the healthy scenario.
+        if let Some(Node { kind: Kind::List(own), .. }) =
+            service.field_mut("steps").filter(|own| is_default(own) && !shape.is_list())
+        {
+            let new =
+                Node::variant(step, document.shaped(value, shape).map_err(|wrong| wrong.within(field))?);
+            match own.iter_mut().find(|own| own.name() == Some(step)) {
+                Some(old) => *old = new,
+                None => own.push(new),
+            }
+            continue;
+        }
         if service.field("steps").is_some() {
             let problem = ParseError::new(format!("a service has `steps` or `{field}`, not both"));
             return Err(problem.at(value.head()).help(format!("add `{step}` to the steps")).within(field));

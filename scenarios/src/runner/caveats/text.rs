@@ -125,7 +125,7 @@ fn past_load(services: &[String]) -> String {
     let services = list(services.iter().cloned());
     format!(
         "{services} ran past the recorded load with a capacity that is unknown or guessed, so the real system may be \
-         slower; measure it, or state its `ranges`"
+         slower; measure its `workers`, or state its `ranges`"
     )
 }
 

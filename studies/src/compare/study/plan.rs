@@ -5,6 +5,7 @@ use std::path::Path;
 use checks::metric::failure_rate::FailureRate;
 use scenarios::campaigns::Candidate;
 use scenarios::campaigns::seeds::SeedShard;
+use scenarios::catalog::typed_overrides::longer_run;
 use scenarios::format::error::ScenarioError;
 use scenarios::format::library;
 use scenarios::resolve::load;
@@ -22,6 +23,7 @@ use crate::options::goal::Requirement;
 use crate::options::metric::Metric;
 use crate::options::metric_names::{self, Completion, Resolver, TypedNames};
 use crate::options::vacuous;
+use crate::options::vary::Vary;
 use crate::refuse;
 
 pub(super) const DEFAULT_SEEDS: u64 = 100;
@@ -38,6 +40,7 @@ fn resolve_names(
 ) -> Result<(Settings, TypedNames), ScenarioError> {
     let scenarios = sources.iter().map(|source| (source.scenario.as_str(), source.overrides.as_slice()));
     let mut resolver = Resolver::new(scenarios, &mut request.overrides, on_completion);
+    resolver.fit_duration(request.vary.iter().flat_map(Vary::overrides));
     request.metrics.iter_mut().try_for_each(|text| resolver.metric_or_check(text))?;
     request.bounds.iter_mut().try_for_each(|bound| resolver.bound(bound))?;
     for gate in &mut request.gates {
@@ -74,11 +77,14 @@ fn equalize_work(request: &mut Request, on_completion: &dyn Fn(Completion<'_>)) 
     let load = all.iter().map(|own| own.clients.iter().map(rate).sum::<f64>()).fold(f64::INFINITY, f64::min);
     let clients =
         all.iter().map(|own| own.clients.iter().map(|group| group.count).sum::<u32>()).max().unwrap_or(1);
-    let duration = all.iter().map(|own| own.run.duration).max().unwrap_or_default();
+    let longest = all.iter().max_by_key(|own| own.run.duration).expect("there are several");
+    let typed = Vec::from_iter(
+        request.overrides.iter().cloned().chain(request.vary.iter().flat_map(Vary::overrides)),
+    );
     let lines = [
         format!("clients={clients}"),
         format!("load={load}/s"),
-        format!("duration={duration}"),
+        longer_run(longest, &typed).unwrap_or_else(|| format!("duration={}", longest.run.duration)),
         "run.quiet_period=0".into(),
     ];
     let is_stated = |line: &String| {

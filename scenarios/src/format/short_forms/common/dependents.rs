@@ -103,6 +103,7 @@ impl Edit<'_> {
 
     fn follower(&self, row: &CommonSetting) -> Option<Change> {
         let Edit { before, after, .. } = self;
+        let time = |ns: f64| SimDuration::from_ns_f64((ns / 1e3).round() * 1e3);
         match *row {
             CommonSetting::AtMost(small, large) => {
                 let (low, high) = (after.get::<u32>(small)?, after.get::<u32>(large)?);
@@ -118,13 +119,18 @@ impl Edit<'_> {
                     Some((of.get::<SimDuration>(short)?.0 as f64, of.get::<SimDuration>(long)?.0 as f64))
                 };
                 let ((old_low, old_high), (low, high)) = (times(before)?, times(after)?);
-                let time = |ns: f64| SimDuration::from_ns_f64((ns / 1e3).round() * 1e3);
                 match (self.is_free(short), self.is_free(long)) {
                     _ if low < high || old_low <= 0.0 || old_low >= old_high => None,
                     (true, false) => Some(after.change(short, &time(high * old_low / old_high))),
                     (false, true) => Some(after.change(long, &time(low * old_high / old_low))),
                     _ => None,
                 }
+            }
+            CommonSetting::PartOf(part, whole) if self.is_free(part) => {
+                let ns = |of: &Values, field| Some(of.get::<SimDuration>(field)?.0 as f64);
+                let (old, new) = (ns(before, whole)?, ns(after, whole)?);
+                let share = SimDuration::from_ns_f64((ns(before, part)? * new / old / 1e3).floor() * 1e3);
+                (new < old).then(|| after.change(part, &share))
             }
             CommonSetting::FollowsNodes(field, value)
                 if self.is_free(field) && !self.is_free(CommonSetting::NODES) =>

@@ -7,6 +7,7 @@ use super::cast::Cast;
 use super::verbs::{self, SHAPES, VERBS, Words};
 use super::whom;
 use crate::format::presets::{self, PRESETS};
+use crate::format::surge;
 use crate::syntax::{ParseError, distributions, nearest};
 
 /// The end of a fault that recurs and never heals.
@@ -100,7 +101,7 @@ pub(super) fn default_target(fault: &Fault) -> Target {
 
 fn unknown_verb(words: &[&str], cast: &Cast) -> ParseError {
     let typed = words.first().copied().unwrap_or_default();
-    let verbs = || VERBS.iter().map(|verb| verb.name);
+    let verbs = || VERBS.iter().map(|verb| verb.name).chain([surge::VERB]);
     let plans = PRESETS.iter().map(|plan| plan.name).filter(|_| words.len() == 1);
     let problem = ParseError::new(format!("unknown fault `{typed}`"))
         .expecting(format!("a plan's name, or one of {}", verbs().collect::<Vec<_>>().join(", ")))
