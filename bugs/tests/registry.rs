@@ -256,7 +256,7 @@ fn errors_in_a_check_have_a_place_and_the_nearest_name() {
         ("Curious(least: 0)", 0, ["0 questions are always enough", "checks[0]"]),
         ("Curios(least: 2)", 0, ["did you mean `Curious`?", "`Linearizable`"]),
         ("Curious", 0, ["missing field `least`", "checks[0]"]),
-        ("Linearisable", 0, ["did you mean `Linearizable`?", "`Silent`"]),
+        ("Linearizble", 0, ["did you mean `Linearizable`?", "`Silent`"]),
         ("Available(2)", 10, ["Available", "checks[0]"]),
     ] {
         let wrong = error(&with_checks(check));

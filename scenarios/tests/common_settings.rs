@@ -206,3 +206,50 @@ fn no_override_undoes_another() {
         .checks;
     assert_eq!(checks, [scenarios::format::schema::CheckSpec::Metric("latency_ms_p99".into(), 1.0, 8.0)]);
 }
+
+#[test]
+fn other_words_for_a_setting_have_the_hash_of_its_long_form() {
+    for (model, typed, long) in [
+        ("replication", "synchronous=true", "model.commit=Synchronous()"),
+        ("replication", "synchronous=off", "model.commit=Asynchronous"),
+        ("quorum", "sloppy=true", r#"model.sloppy=(after: "500ms", handoff_interval: "1s")"#),
+        ("quorum", "hinted_handoff=false", "model.sloppy=None"),
+        ("quorum", "consistency=one", "clients[0].consistency=(reads: [(One, 1)], writes: [(One, 1)])"),
+        ("detectors", "phi_threshold=4", "model.detector=Phi(threshold: 4)"),
+        ("sentinel", "down_after=5s", "model.down_after_milliseconds=5000"),
+        ("raft", "pre_vote=off", "model.pre_vote=false"),
+        ("service", "db.concurrency=3", "model.services.db.workers=3"),
+        ("contention", "backoff=exponential", r#"model.backoff=Exponential(base: "100ms", cap: "3200ms")"#),
+    ] {
+        let hash = |line| with(model, &[line]).expect(line).hash;
+        assert_eq!(hash(typed), hash(long), "{typed}");
+    }
+}
+
+#[test]
+fn a_run_lasts_until_after_its_faults_unless_it_states_a_duration() {
+    let seconds =
+        |lines: &[&str]| with("raft", lines).map(|loaded| loaded.scenario.run.duration.as_secs_f64());
+    assert_eq!(seconds(&["fault=crash leader at 5s for 5s"]), Ok(10.0));
+    assert_eq!(seconds(&["fault=crash leader at 20s for 2s"]), Ok(27.0));
+    assert_eq!(seconds(&["fault=pause leader for 20s"]), Ok(60.0));
+    assert_eq!(seconds(&["fault=pause leader at 3s", "fault.for=20s"]), Ok(28.0));
+    assert!(seconds(&["fault=crash leader at 20s", "duration=10s"]).is_err());
+}
+
+#[test]
+fn a_short_file_gets_what_its_checks_need() {
+    for text in [
+        "model: paxos\nfaults: [crash leader at 40s for 2s]\nchecks: [linearizability, downtime < 3s]",
+        "model: crdt\nfaults: [partition at 5s for 5s]\nchecks: [converges]",
+        "model: taskqueue\nchecks: [no_lost_writes, lag < 5s]",
+        "model: swim\nnodes: 5\nchecks: [converges, false_positives < 1]",
+        "model: service\nstock.replicas: 3\nstock.work: 1ms\nchecks: [p99 < 1s]",
+        "name: mine\nprotocol: zab\nnetwork: {latency: 5ms}\nsettings: {nodes: 3}\nrequire: [p99 > 10ms]",
+    ] {
+        let loaded = ValidScenario::parse("a.yaml", text, &[]).unwrap_or_else(|why| panic!("{why}"));
+        let outcome = run(&loaded, 1, &RunOptions::default());
+        let verdicts = Vec::from_iter(outcome.checks.iter().map(|check| check.verdict.word()));
+        assert!(!verdicts.is_empty() && verdicts.iter().all(|word| *word == "pass"), "{text}: {verdicts:?}");
+    }
+}

@@ -59,7 +59,7 @@ const SPOILED: &[(&str, &str)] = &[
     ("Isolate", "Isolat"),
     ("target: Nodes", "targets: Nodes"),
     ("Read, 0.5", "Reed, 0.5"),
-    ("Linearizable", "Linearisable"),
+    ("Linearizable", "Linearizble"),
     ("Isolate", "\"Isolate\""),
     // Wrong types.
     ("nodes: 3", "nodes: three"),

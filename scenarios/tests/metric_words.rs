@@ -117,6 +117,59 @@ fn a_log_counts_its_lost_records_and_times_its_appends_as_writes() {
 }
 
 /// The only model without a scenario in the library.
+/// Returns one metric of a model's healthy scenario with these overrides.
+fn value(model: &str, set: &[&str], word: &str) -> f64 {
+    ask(&loaded(model, set), &[word]).1[0].unwrap_or_else(|| panic!("{model} has no {word}"))
+}
+
+#[test]
+fn a_replica_lags_by_the_latency_of_its_link_or_by_its_time_away() {
+    let lag = value("replication", &["latency=50ms", "duration=10s", "drain=1s"], "lag");
+    assert!((48.0..=52.0).contains(&lag), "{lag}");
+    for model in ["raft", "etcd", "paxos", "zab", "zookeeper", "replication", "patroni", "sentinel"] {
+        let set = ["load=100", "duration=8s", "drain=8s", "fault=pause follower at 4s for 800ms"];
+        let (lag, catch_up) = (value(model, &set, "lag"), value(model, &set, "convergence_time"));
+        // The first write that the follower misses comes a few ms after the pause begins.
+        assert!(
+            (700.0..=800.0 + catch_up + 50.0).contains(&lag) && catch_up < 200.0,
+            "{model}: {lag}, {catch_up}"
+        );
+    }
+}
+
+#[test]
+fn downtime_counts_an_outage_of_the_writes_alone() {
+    // The tail answers reads while the head is away.
+    let set = ["fault=pause head at 5s for 2s", "timeout=100ms", "retries=0", "duration=10s"];
+    let [all, writes, any] =
+        ["downtime", "write_downtime", "outage_ms_longest"].map(|word| value("chain", &set, word));
+    assert!(all == writes && (1_900.0..2_500.0).contains(&all) && any < 1_000.0, "{all}, {writes}, {any}");
+}
+
+#[test]
+fn a_run_with_compare_and_set_has_stale_reads_on_request() {
+    let set = ["load=200", "duration=5s", "keys=2", "fault=partition leader at 2s for 2s"];
+    assert_eq!(value("raft", &set, "stale_reads"), 0.0);
+    assert!(value("raft", &[&set[..], &["reads=Local"]].concat(), "stale_reads") > 0.0);
+}
+
+#[test]
+fn a_service_has_the_utilization_of_its_load() {
+    // Two instances with one worker each get 100 requests a second, of 5 ms.
+    let set = ["load=100", "stock.workers=1", "db.work=0ms", "latency=0ms", "duration=10s", "drain=0s"];
+    let [load, busy] = ["stock_load", "stock_utilization"].map(|word| value("service", &set, word));
+    assert!((90.0..110.0).contains(&load) && (0.22..0.3).contains(&busy), "{load}, {busy}");
+}
+
+#[test]
+fn a_surge_multiplies_the_load_while_it_lasts() {
+    let (outcome, _) = ask(&loaded("solo", &["load=200", "duration=6s", "fault=spike 3x at 2s for 2s"]), &[]);
+    let entries = &outcome.record.history.entries;
+    let [during, after] =
+        [1, 2].map(|part| entries.iter().filter(|own| own.invoked.0 / 2_000_000_000 == part).count());
+    assert!((1_100..1_300).contains(&during) && (340..460).contains(&after), "{during}, {after}");
+}
+
 const MEMBERLIST: &str = "memberlist";
 
 /// A scenario of each model, and the common quantities that it has besides `messages`. `clients` stands for the first six.

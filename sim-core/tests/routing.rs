@@ -154,6 +154,14 @@ fn concurrent_operations_that_give_up_move_a_sticky_client_once() {
 }
 
 #[test]
+fn concurrent_retries_never_move_a_sticky_client_back() {
+    let once_more = [r#"(timeout: "50ms", attempts: 2)"#, r#"[Retry((attempts: 2)), Timeout("50ms")]"#];
+    check([Silent, Answers, Answers], Routing::StickyFrom(0), 100.0, once_more, |paths| {
+        paths[4][0] == 0 && paths.iter().all(|path| path.last() == paths[0].last() && path.last() != Some(&0))
+    });
+}
+
+#[test]
 fn round_robin_keeps_its_turn() {
     let in_turn = |paths: &[Vec<usize>]| paths.iter().enumerate().all(|(i, path)| path[0] == i % 3);
     check([Redirects(1), Answers, Redirects(1)], Routing::RoundRobin, 10.0, ONCE, |paths| {

@@ -23,7 +23,7 @@ fn study(set: &[&str], seeds: std::ops::Range<u64>) -> Study {
 fn what_is_wrong_is_shown_in_place_with_the_nearest_name() {
     let region = "regions=[\"east\",\"west\"]";
     for (set, part) in [
-        (vec!["consistency=Linearisable"], "did you mean `Linearizable`"),
+        (vec!["consistency=Linearizble"], "did you mean `Linearizable`"),
         (vec!["reads=0/s"], "above zero"),
         (vec!["keys=0"], "at least 1"),
         (vec!["survives=[Zone]", "zones=1"], "needs two zones"),

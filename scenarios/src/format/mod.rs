@@ -19,7 +19,6 @@ pub mod presets;
 pub mod rewrite;
 pub mod schema;
 pub mod short_forms;
-pub mod surge;
 pub mod teaching;
 pub(crate) mod unsupported_calls;
 pub mod validated;

@@ -94,13 +94,13 @@ fn a_wrong_name_gets_only_a_name_of_its_own_quantity() {
     for (words, typed, says, meant) in [
         (store(), "wrte_p99", "did you mean", Some("write_p99")),
         (store(), "avail", "did you mean", Some("availability")),
-        (store(), "convergence", "did you mean", Some("convergence_time")),
+        (store(), "convergnce_time", "did you mean", Some("convergence_time")),
         (store(), "lost", "\"lost_writes\", \"messages_lost\"", None),
         (store(), "lost_packets_of_joy", "squall list metrics", None),
         (store(), "stale", "several readings", None),
         (store(), "p95_p99", "no metric", None),
         (store(), "errors_p99", "remove \"p99\"", None),
-        (store(), "downtime_during", "as a whole", None),
+        (store(), "downtime_during", "whole run", None),
         (store(), "", "no metric", None),
         (graph(), "lost_writes", "Graph does not measure that", None),
         (graph(), "search_errors", "several readings", None),
@@ -119,7 +119,8 @@ fn a_wrong_name_gets_only_a_name_of_its_own_quantity() {
 fn each_synonym_points_to_a_metric() {
     for (term, metric) in SYNONYMS {
         let edge = graph().resolve(&format!("web_to_cart_{metric}"));
-        assert!(store().resolve(metric).is_ok() || edge.is_ok(), "{term}: {metric}");
+        let marked = MetricWords { marks: Some(vec!["transaction aborted"]), ..store() };
+        assert!(marked.resolve(metric).is_ok() || edge.is_ok(), "{term}: {metric}");
     }
     assert!(super::listing().values().all(|about| !about.is_empty()));
 }

@@ -279,7 +279,7 @@ impl Renamer<'_> {
         };
         let Some(variant) = choice_named(variants, name) else { return Ok(()) };
         variant.name.clone_into(name);
-        if has_defaults(variant.shape) {
+        if matches!(node.kind, Kind::Word(_)) && has_defaults(variant.shape) {
             *node = node.with_brackets();
         }
         let renamed = match &mut node.kind {

@@ -13,7 +13,7 @@ mod troubles;
 use std::collections::BTreeMap;
 
 use scenarios::format::schema::Scenario;
-use scenarios::format::surge;
+use scenarios::format::short_forms::surge;
 use sim_core::faults::Fault;
 use sim_core::records::Record;
 use sim_core::{SimDuration, Target};

@@ -2,7 +2,7 @@
 //! packets.
 
 use scenarios::format::schema::Scenario;
-use scenarios::format::surge;
+use scenarios::format::short_forms::surge;
 use sim_core::faults::Fault;
 use sim_core::types::number::duration;
 use sim_core::{SimDuration, Target};

@@ -40,11 +40,40 @@ fn a_value_identifies_its_setting_and_a_bare_number_gets_its_unit() {
         (["run", "rumor", "--set", "mode=Pull"], "squall run rumor --set exchange=Pull"),
         (["run", "zab", "--set", "loss=5"], "squall run zab --set loss=5%"),
         (["run", "zab/leader-dies", "--seed", "2"], "squall run zab/leader-crash --seed 2"),
+        (["run", "zab", "--nodes", "5"], "squall run zab --set nodes=5"),
+        (["run", "zab", "--seeds", "5"], "squall explore zab --seeds 5"),
+        (["run", "zab", "--metric", "downtme"], "squall run zab --metric downtime"),
         (["run", "zab", "--set", "colour=red"], "squall explain path --of zab"),
     ] {
         let said = err(&squall(&dir, &words));
         assert_eq!(said.lines().last().map(str::trim), Some(right), "{said}");
     }
+}
+
+#[test]
+fn a_run_shows_what_it_is_asked_for_even_if_that_is_zero_or_unknown() {
+    let words = ["run", "swim", "--metric", "false_positives,detection_time", "--require", "messages < 1"];
+    let output = squall(&folder("language/asked"), &words);
+    let shown = |name: &str| {
+        out(&output).lines().find_map(|line| Some(line.trim().strip_prefix(name)?.trim().to_string()))
+    };
+    assert_eq!(shown("false_positives").as_deref(), Some("0"));
+    assert!(shown("detection_ms").unwrap().starts_with("unknown") && code(&output) == 1);
+}
+
+#[test]
+fn a_curve_has_the_typed_values_and_runs_of_one_length() {
+    let dir = folder("language/axis");
+    let curve = |options: &[&str]| {
+        let words =
+            [&["sweep", "solo", "--metric", "operations", "--seeds", "1", "--json"], options].concat();
+        serde_json::from_str::<serde_json::Value>(&out(&squall(&dir, &words))).unwrap()["curves"][0]
+            .to_string()
+    };
+    let of_load = curve(&["--vary", "load=100,200"]);
+    assert!(of_load.contains(r#""setting":"load""#) && !of_load.contains("rate"), "{of_load}");
+    let of_fault = curve(&["--fault", "delay 1ms at 1s", "--vary", "fault.for=1s,40s"]);
+    assert!(of_fault.contains("at every point"), "{of_fault}");
 }
 
 #[test]

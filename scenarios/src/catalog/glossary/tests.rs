@@ -98,11 +98,14 @@ fn each_term_points_to_a_word_that_exists() {
     };
     for term in Term::all() {
         let settings = [words(&term.setting), words(&term.choice)].concat();
-        assert!(settings.iter().all(|word| Word::of(word).is_some() || is_member(word)), "{}", term.name);
         assert!(
-            term.fault
-                .iter()
-                .all(|word| word == crate::format::surge::VERB || VERBS.iter().any(|verb| verb.name == word)),
+            settings.iter().all(|word| Word::of(word).is_some() || is_member(word) || word == "errors"),
+            "{}",
+            term.name
+        );
+        assert!(
+            term.fault.iter().all(|word| word == crate::format::short_forms::surge::VERB
+                || VERBS.iter().any(|verb| verb.name == word)),
             "{}",
             term.name
         );

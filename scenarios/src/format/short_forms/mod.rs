@@ -24,6 +24,7 @@ mod services;
 mod shared_names;
 #[cfg(not(target_arch = "wasm32"))]
 mod shorten;
+pub mod surge;
 mod top_level;
 mod traffic;
 

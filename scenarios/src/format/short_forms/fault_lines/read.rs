@@ -7,7 +7,7 @@ use super::cast::Cast;
 use super::verbs::{self, SHAPES, VERBS, Words};
 use super::whom;
 use crate::format::presets::{self, PRESETS};
-use crate::format::surge;
+use crate::format::short_forms::surge;
 use crate::syntax::{ParseError, distributions, nearest};
 
 /// The end of a fault that recurs and never heals.

@@ -6,7 +6,7 @@ use sim_core::SimDuration;
 
 use super::read::times_in;
 use crate::format::short_forms::bounds::outline;
-use crate::format::surge;
+use crate::format::short_forms::surge;
 use crate::synonyms::{FAULTS, letters};
 use crate::syntax::{Diagnostic, Document, Kind, Node, ParseError};
 
