@@ -139,11 +139,11 @@ fn a_replica_lags_by_the_latency_of_its_link_or_by_its_time_away() {
 
 #[test]
 fn downtime_counts_an_outage_of_the_writes_alone() {
-    // The tail answers reads while the head is away.
+    // The tail answers reads until the master replaces the head, after its timeout of 1 s.
     let set = ["fault=pause head at 5s for 2s", "timeout=100ms", "retries=0", "duration=10s"];
     let [all, writes, any] =
         ["downtime", "write_downtime", "outage_ms_longest"].map(|word| value("chain", &set, word));
-    assert!(all == writes && (1_900.0..2_500.0).contains(&all) && any < 1_000.0, "{all}, {writes}, {any}");
+    assert!(all == writes && (1_000.0..1_400.0).contains(&all) && any < 200.0, "{all}, {writes}, {any}");
 }
 
 #[test]

@@ -119,7 +119,8 @@ fn a_wrong_name_gets_only_a_name_of_its_own_quantity() {
 fn each_synonym_points_to_a_metric() {
     for (term, metric) in SYNONYMS {
         let edge = graph().resolve(&format!("web_to_cart_{metric}"));
-        let marked = MetricWords { marks: Some(vec!["transaction aborted"]), ..store() };
+        let mut marked = MetricWords { marks: Some(vec!["transaction aborted"]), ..store() };
+        marked.quantities.push((CommonQuantity::Lag, "lag_max"));
         assert!(marked.resolve(metric).is_ok() || edge.is_ok(), "{term}: {metric}");
     }
     assert!(super::listing().values().all(|about| !about.is_empty()));

@@ -74,7 +74,7 @@ fn a_change_that_would_be_ignored_is_refused() {
 fn words_name_a_metric_and_a_beginning_only_suggests() {
     let found = document("sweep raft/first-election --vary nodes=3,5 --metric elections_started --seeds 1");
     assert_eq!(found["curves"][0]["metric"], "mark_election started");
-    let said = err(&run("sweep raft/first-election --vary nodes=3,5 --metric elections_w"));
+    let said = err(&run("sweep raft/first-election --vary nodes=3,5 --metric elections_wo"));
     assert!(said.contains("did you mean \"elections_won\""), "{said}");
 }
 
