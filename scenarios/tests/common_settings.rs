@@ -253,3 +253,65 @@ fn a_short_file_gets_what_its_checks_need() {
         assert!(!verdicts.is_empty() && verdicts.iter().all(|word| *word == "pass"), "{text}: {verdicts:?}");
     }
 }
+
+#[test]
+fn a_word_that_could_be_misread_is_refused() {
+    for (model, lines) in [
+        ("solo", &["checks+=errors != 0"][..]),
+        ("solo", &["checks+=errors% < 5"]),
+        ("solo", &["checks+=errors_ms < 5"]),
+        ("solo", &["checks+=p99 > 100ms", "checks+=p99 < 50ms"]),
+        ("solo", &["fault=delay 1,500ms"]),
+        ("raft", &["fault=crash 0%"]),
+        ("service", &["fault=fail 10% of stock"]),
+        ("service", &["web.closed=true"]),
+        ("quorum", &["consumers=3"]),
+        ("sentinel", &["fault=partition primary from replicas"]),
+    ] {
+        assert!(with(model, lines).is_err(), "{model} {lines:?}");
+    }
+}
+
+#[test]
+fn two_ways_to_say_one_thing_give_one_scenario() {
+    for (model, one, other) in [
+        ("solo", &["checks+=p99 < 1ms", "checks+=p99 < 50ms"][..], &["checks+=p99 < 1ms"][..]),
+        ("solo", &["faults+=pause at 3s for 30s"], &["fault=pause at 3s for 30s"]),
+        ("pbft", &["model.Pbft.replicas=7", "loss=0%"], &["model.Pbft.replicas=7"]),
+        ("service", &["fault=errors 10% of stock"], &["fault=errors stock 10%"]),
+        ("raft", &["fault=partition leader from followers"], &["fault=isolate leader"]),
+        ("raft", &["fault=crash from 2s to 4s", "fault.for=3s"], &["fault=crash at 2s for 3s"]),
+        (
+            "raft",
+            &["fault=crash every 4s", "fault.whom=leader", "fault.every=1s"],
+            &["fault=crash leader every 1s"],
+        ),
+        ("synod", &["fault=crash majority"], &["fault=crash 2 acceptors"]),
+        ("lockservice", &["fault=crash 2 nodes"], &["fault=crash 2 workers"]),
+        ("pbft", &["fault=partition"], &["fault=isolate 2 replicas"]),
+    ] {
+        let hash = |lines: &[&str]| with(model, lines).unwrap_or_else(|why| panic!("{why}")).hash;
+        assert_eq!(hash(one), hash(other), "{one:?}");
+    }
+}
+
+#[test]
+fn a_key_of_a_file_has_its_followers_and_yields_to_a_call() {
+    let read =
+        |text: &str| ValidScenario::parse("a.yaml", text, &[]).unwrap_or_else(|why| panic!("{why}")).hash;
+    for text in [
+        "model: kafka\ntimeout: 2s",
+        "model: swim\nperiod: 100ms",
+        "model: replication\nttl: 5s",
+        "model: 2pc",
+    ] {
+        read(text);
+    }
+    let shop = |web: &str| {
+        format!("services:\n  web: {{{web}}}\n  pay: {{work: 1ms}}\n  stock: {{work: 1ms}}\nload: 9/s")
+    };
+    assert_eq!(
+        read(&shop("timeout: 2s, retries: 3, calls: [{to: pay, timeout: 9ms, retries: 0}, stock]")),
+        read(&shop("calls: [{to: pay, timeout: 9ms, retries: 0}, {to: stock, timeout: 2s, retries: 3}]"))
+    );
+}

@@ -116,7 +116,6 @@ fn a_log_counts_its_lost_records_and_times_its_appends_as_writes() {
     assert_close(&words, &found, &[lost, slowest]);
 }
 
-/// The only model without a scenario in the library.
 /// Returns one metric of a model's healthy scenario with these overrides.
 fn value(model: &str, set: &[&str], word: &str) -> f64 {
     ask(&loaded(model, set), &[word]).1[0].unwrap_or_else(|| panic!("{model} has no {word}"))
@@ -162,6 +161,12 @@ fn a_service_has_the_utilization_of_its_load() {
 }
 
 #[test]
+fn a_service_that_is_down_is_not_available() {
+    let found = value("service", &["fault=crash stock at 2s"], "stock_availability");
+    assert!((0.03..0.2).contains(&found), "{found}");
+}
+
+#[test]
 fn a_surge_multiplies_the_load_while_it_lasts() {
     let (outcome, _) = ask(&loaded("solo", &["load=200", "duration=6s", "fault=spike 3x at 2s for 2s"]), &[]);
     let entries = &outcome.record.history.entries;
@@ -169,8 +174,6 @@ fn a_surge_multiplies_the_load_while_it_lasts() {
         [1, 2].map(|part| entries.iter().filter(|own| own.invoked.0 / 2_000_000_000 == part).count());
     assert!((1_100..1_300).contains(&during) && (340..460).contains(&after), "{during}, {after}");
 }
-
-const MEMBERLIST: &str = "memberlist";
 
 /// A scenario of each model, and the common quantities that it has besides `messages`. `clients` stands for the first six.
 const MEASURED: &[(&str, &str)] = &[
@@ -202,7 +205,7 @@ const MEASURED: &[(&str, &str)] = &[
     ("gossip/plumtree-repair", "convergence_time detection_time"),
     ("puzzle/gossip-tune", "detection_time"),
     ("lesson/gossip-refute", "convergence_time"),
-    (MEMBERLIST, "convergence_time"),
+    ("memberlist", "convergence_time"),
 ];
 
 #[test]
@@ -211,10 +214,7 @@ fn each_model_measures_a_common_quantity_or_says_that_it_does_not() {
     let mut untested: BTreeSet<String> = list(Kind::Models).into_iter().map(|model| model.name).collect();
     let mut wrong = Vec::new();
     for (name, expected) in MEASURED {
-        let scenario = match *name {
-            MEMBERLIST => loaded("lesson/gossip-refute", &["model=Memberlist()"]),
-            _ => loaded(name, &[]),
-        };
+        let scenario = loaded(name, &[]);
         untested.remove(scenario.scenario.model.name());
         let words = scenario.scenario.metric_words();
         let all = || CommonQuantity::ALL.iter().map(|quantity| quantity.name());

@@ -53,7 +53,7 @@ pub fn expand(scenario: ValidScenario, overrides: &[String]) -> Result<Expanded,
         document.root().field(Word::Load.name()).and_then(Node::scalar).map(|load| format!("load={load}"));
     short_forms::add_implied(&mut document)?;
     scenario.overrides.iter().for_each(|line| short_forms::apply_early(&mut document, line));
-    let before = document.root().clone();
+    let mut before = document.clone();
     let mut expansion = Expansion {
         expanded: Expanded::default(),
         valid: scenario,
@@ -64,7 +64,8 @@ pub fn expand(scenario: ValidScenario, overrides: &[String]) -> Result<Expanded,
     let sets = |word: Word| overrides.iter().any(|line| name_of(line) == word.name());
     // The load that a file states stays, among however many clients.
     let kept_load = stated_load.filter(|_| sets(Word::Clients) && !sets(Word::Load));
-    if let Some(line) = longer_run(&expansion.valid.scenario, overrides) {
+    if let Some(duration) = longer_run(&expansion.valid.scenario, overrides) {
+        let line = format!("run.duration={duration}");
         expansion.read(Reading::Follower(line.clone()));
         expansion.push(line);
     }
@@ -74,30 +75,43 @@ pub fn expand(scenario: ValidScenario, overrides: &[String]) -> Result<Expanded,
     lines.sort_by_key(|line| match line.split_once('=').map(|(name, value)| (name.trim(), value.trim())) {
         Some(("clients", value)) if value.parse::<u32>().is_ok() => 0,
         Some(("faults", _)) if adds_fault => 0,
+        Some(("fault.whom" | "fault.amount", _)) => 3,
         Some((name, _)) if name.strip_prefix(FAULT).is_some_and(|rest| rest.starts_with('.')) => 2,
         _ => 1,
     });
     lines.into_iter().try_for_each(|line| expansion.add(line))?;
-    Ok(expansion.with_followers(&before))
+    // Full paths that give a valid scenario mean only what they say, so nothing follows them.
+    if expansion.pending.is_empty() {
+        let is_full = |line: &&String| overrides.contains(line) && expansion.is_unread(line);
+        expansion
+            .expanded
+            .overrides
+            .iter()
+            .filter(is_full)
+            .for_each(|line| short_forms::apply_early(&mut before, line));
+    }
+    Ok(expansion.with_followers(before.root()))
 }
 
-/// Returns the override that lengthens the run, if the faults of `overrides` would outlast it and they state no duration.
+/// Returns a longer duration, if the faults of `overrides` would outlast the run and they state none.
 #[must_use]
-pub fn longer_run(scenario: &Scenario, overrides: &[String]) -> Option<String> {
+pub fn longer_run(scenario: &Scenario, overrides: &[String]) -> Option<SimDuration> {
     let named = |name: &'static str| {
         overrides.iter().filter(move |line| name_of(line) == name).map(|line| value_of(line))
     };
     if named(Word::Duration.name()).chain(named("run.duration")).next().is_some() {
         return None;
     }
-    let mut lines: Vec<String> = named(FAULT).map(String::from).collect();
+    let appended = overrides.iter().filter_map(|line| line.strip_prefix("faults+="));
+    let mut lines: Vec<String> =
+        appended.filter(|line| short_forms::is_line(line)).chain(named(FAULT)).map(String::from).collect();
     for (name, part) in [("fault.at", "at"), ("fault.every", "every"), ("fault.for", "for")] {
         let Some(value) = named(name).max_by_key(|value| value.parse::<SimDuration>().ok()) else { continue };
         let last = lines.pop().or_else(|| FaultLines::of(scenario).line(scenario.faults.last()?))?;
         lines.push(short_forms::with_time(&last, part, value));
     }
     let needed = short_forms::duration_for(lines.iter().map(String::as_str), scenario.run.duration);
-    (needed > scenario.run.duration).then(|| format!("run.duration={needed}"))
+    (needed > scenario.run.duration).then_some(needed)
 }
 
 fn name_of(line: &str) -> &str {
@@ -116,7 +130,9 @@ impl Expansion {
             return Ok(());
         }
         if name == FAULT {
-            let first = self.document.root().field("faults").map_or(0, |faults| faults.items().len());
+            let faults = self.document.root().field("faults").map_or(&[][..], Node::items);
+            let first =
+                faults.iter().filter(|item| !item.as_text().is_some_and(short_forms::is_surge)).count();
             self.read(match short_forms::is_surge(value) {
                 true => Reading::Surge(value.into()),
                 false => Reading::FaultsFrom(first),
@@ -177,6 +193,10 @@ impl Expansion {
             Err(error) => return Err(error),
         }
         Ok(())
+    }
+
+    fn is_unread(&self, line: &str) -> bool {
+        self.expanded.readings.iter().all(|reading| reading.name() != Some(name_of(line)))
     }
 
     fn has_service(&self, name: &str) -> bool {
@@ -310,7 +330,6 @@ impl Expansion {
     }
 
     fn with_followers(mut self, before: &Node) -> Expanded {
-        // Full paths that give a valid scenario mean only what they say.
         let is_setting = |reading: &Reading| reading.name().is_some_and(|name| !name.starts_with(FAULT));
         if self.pending.is_empty() && !self.expanded.readings.iter().any(is_setting) {
             return self.expanded;

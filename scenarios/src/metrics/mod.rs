@@ -11,6 +11,7 @@ mod tests;
 mod whom;
 mod words;
 
+use checks::metric::declaration::Unit;
 use checks::metric::on_request::{
     self, Figure, LAG_TIME, MARK_PREFIX, Phase, Selection, Statistic, is_kind_or_client,
 };
@@ -118,6 +119,9 @@ impl MetricWords {
     fn read(&self, typed: &str) -> Reading {
         if self.is_full_name(typed) {
             return Ok(vec![typed.into()]);
+        }
+        if typed.contains(['!', '%', '=', '<', '*', '+']) {
+            return Ok(Vec::new());
         }
         let (mut names, mut refusal) = (IndexSet::new(), None);
         for (whom, rest) in whom::readings(self, &words::split(typed)) {
@@ -283,8 +287,9 @@ fn spellings(name: &str) -> Vec<(Words, String)> {
     forms.filter_map(|form| Some((Words::of_name(form)?, name.to_string()))).collect()
 }
 
-/// Returns whether `typed` states seconds, or a rate, and the metric `name` has neither.
+/// Returns whether `typed` states a unit of time, or a rate, that the metric `name` lacks.
 fn has_other_unit(typed: &str, name: &str) -> bool {
-    let has_seconds = |name: &str| words::split(name).iter().any(|word| word == "s");
-    has_seconds(typed) && !has_seconds(name)
+    let has = |name: &str, unit: &str| words::split(name).iter().any(|word| word == unit);
+    let is_time = matches!(metric::unit(name), Some(Unit::Milliseconds(_)));
+    has(typed, "s") && !has(name, "s") || has(typed, "ms") && !has(name, "ms") && !is_time
 }

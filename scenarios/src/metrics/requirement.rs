@@ -29,6 +29,7 @@ pub fn parts(text: &str) -> Option<(&str, &str, &str)> {
     if let Some((name, amount)) = text.split_once('=').filter(|(name, _)| !name.ends_with(['<', '>'])) {
         let (name, amount) = (name.trim(), amount.trim_start_matches('=').trim());
         return match amount {
+            _ if name.ends_with('!') => None,
             "0" | "0%" | "0ms" | "0s" => Some((name, "<=", amount)),
             "100%" => Some((name, ">=", amount)),
             _ => None,

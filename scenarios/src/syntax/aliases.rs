@@ -7,7 +7,7 @@ use sim_core::Describe as _;
 use sim_core::clients::ConsistencyLevels;
 use sim_core::types::describe::{Description, Member, Shape};
 
-use crate::synonyms::{CHOICES, letters};
+use crate::synonyms::{CHOICES, MODELS, letters};
 use crate::syntax::data::has_fields;
 use crate::syntax::error::ParseError;
 use crate::syntax::path::{self, Segment, Step};
@@ -104,7 +104,11 @@ pub(crate) fn choice_named(variants: &[Member], name: &str) -> Option<Member> {
             .iter()
             .filter(|own| own.aliases.iter().chain([&own.name]).any(|own| letters(own) == wanted));
         let own = found.next().filter(|_| found.next().is_none()).copied();
+        let model = |name: &str| {
+            variants.iter().find(|own| letters(own.name) == name && has_fields(own.shape)).copied()
+        };
         own.or_else(|| CHOICES.meanings_of(name).find_map(|name| Member::find(variants, name)))
+            .or_else(|| MODELS.meanings_of(name).find_map(model))
     })
 }
 

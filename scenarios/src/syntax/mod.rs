@@ -56,7 +56,7 @@ pub fn read_node<T: DeserializeOwned>(node: &Node) -> Option<T> {
 }
 
 /// A syntax tree with its overrides applied and its aliases replaced by standard names, ready to be deserialized.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Document {
     sources: Vec<Source>,
     root: Node,
@@ -68,7 +68,7 @@ pub struct Document {
 }
 
 /// A part of a tree that derives from another field, whose path errors should name.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Generated {
     path: String,
     origin: String,

@@ -8,10 +8,11 @@ use checks::metric::{self, is_known};
 use indexmap::{IndexMap, IndexSet};
 use models::interface::CommonQuantity;
 use scenarios::campaigns::MARK_PREFIX;
-use scenarios::catalog::typed_overrides::{FAULT, longer_run};
+use scenarios::catalog::typed_overrides::longer_run;
 use scenarios::format::error::ScenarioError;
 use scenarios::format::escape::quoted;
 use scenarios::format::schema::CheckSpec;
+use scenarios::format::short_forms::Reading;
 use scenarios::format::validated::ValidScenario;
 use scenarios::metrics::requirement::{Requirement, name_in, parts};
 use scenarios::metrics::{self, Unresolved};
@@ -140,13 +141,16 @@ impl<'a> Resolver<'a> {
         Ok(())
     }
 
-    /// Gives all candidates a run that is long enough for each of the varied faults, which are overrides.
+    /// Gives all candidates one duration, if a fault needs a longer run. `varied` has the overrides that only some get.
     pub(crate) fn fit_duration(&mut self, varied: impl Iterator<Item = String>) {
-        let (shared, all) =
-            (self.overrides.len(), Vec::from_iter(self.overrides.iter().cloned().chain(varied)));
-        let is_fault = |line: &String| line.starts_with(FAULT);
-        let mut longer = self.scenarios.iter().filter_map(|own| longer_run(&own.loaded.scenario, &all));
-        if let Some(line) = longer.find(|_| all[shared..].iter().any(is_fault)) {
+        let all = Vec::from_iter(self.overrides.iter().cloned().chain(varied));
+        let loaded = || self.scenarios.iter().map(|own| &own.loaded);
+        let is_longer = |reading: &Reading| matches!(reading, Reading::Follower(line) if line.starts_with("run.duration="));
+        let has_grown = self.scenarios.len() > 1 && loaded().any(|own| own.readings.iter().any(is_longer));
+        let needed = loaded().filter_map(|own| longer_run(&own.scenario, &all)).max();
+        if has_grown || needed.is_some() {
+            let longest = loaded().map(|own| own.scenario.run.duration).chain(needed).max();
+            let line = format!("run.duration={}", longest.unwrap_or_default());
             (self.on_completion)(Completion::Duration { line: &line });
             self.overrides.push(line);
         }

@@ -155,11 +155,13 @@ fn of_counters(selection: &Selection, record: &Record, load: &Range<Time>) -> Op
         let own = edges(record).filter(|edge| whom.is_none_or(|whom| whom == *edge));
         return own.map(retries).reduce(|sum, retries| sum + retries);
     }
-    let (calls, errors) = match whom? {
-        edge if Series::ends_of(edge).is_some() => {
-            (of_edge(Series::Calls, edge), of_edge(Series::Failures, edge))
-        }
-        _ => (sum("requests", whom), sum("errors", whom)),
+    // A service that is down counts nothing, so its callers count for it. One that only reads a topic has no callers.
+    let callee = |edge| Series::ends_of(edge).and_then(|(_, to)| to.split('/').next());
+    let own = Vec::from_iter(edges(record).filter(|edge| Some(*edge) == whom || callee(*edge) == whom));
+    let total = |series| own.iter().map(|edge| of_edge(series, edge)).sum::<f64>();
+    let (calls, errors) = match own.is_empty() {
+        false => (total(Series::Calls), total(Series::Failures)),
+        true => (sum("requests", Some(whom?)), sum("errors", whom)),
     };
     let value = match selection.figure {
         Figure::Availability => 1.0 - errors / calls,

@@ -94,7 +94,7 @@ fn each_term_points_to_a_word_that_exists() {
     let is_member =
         |word: &str| types.iter().any(|own| own.members.iter().any(|member| member.is_named(word)));
     let words = |field: &Option<String>| {
-        Vec::from_iter(field.iter().flat_map(|words| words.split([' ', '=', '/'])).map(String::from))
+        Vec::from_iter(field.iter().flat_map(|words| words.split([' ', '=', '/', '.'])).map(String::from))
     };
     for term in Term::all() {
         let settings = [words(&term.setting), words(&term.choice)].concat();

@@ -109,7 +109,7 @@ pub(super) fn outline(root: &Node) -> Option<Scenario> {
     })
 }
 
-/// Expands the items of one list, and returns their metrics. An override's bound replaces an earlier check of its name.
+/// Expands the items of one list, and returns their metrics. An override's bound replaces the file's check of its name.
 fn expand_list(list: &str, items: &mut Vec<Node>, words: &MetricWords) -> Result<Vec<String>, ParseError> {
     let mut names = Vec::new();
     for (index, item) in std::mem::take(items).into_iter().enumerate() {
@@ -130,32 +130,46 @@ fn expand_list(list: &str, items: &mut Vec<Node>, words: &MetricWords) -> Result
         let name = resolve(words, words.name_for(&text)).map_err(locate)?;
         text.replace_range(place, &name);
         let mut check = CheckSpec::of_bound(&text).map_err(refuse)?;
-        // A bound replaces only the same side of an earlier range.
         let is_upper = parts(&text).is_some_and(|(_, comparison, _)| comparison.starts_with('<'));
         let name_of = |node: &Node| read_node::<CheckSpec>(node).map(|check| check.name());
         let (own, source) = (Some(check.name()), item.span.source);
         for earlier in items.extract_if(.., |earlier| earlier.span.source < source && name_of(earlier) == own)
         {
-            if let (Some(CheckSpec::Metric(_, low, high)), CheckSpec::Metric(_, min, max)) =
-                (read_node(&earlier), &mut check)
-            {
-                (*min, *max) = if is_upper && low <= *max {
-                    (low, *max)
-                } else if !is_upper && *min <= high {
-                    (*min, high)
-                } else {
-                    (*min, *max)
-                };
+            let is_replaced = earlier.span.source == 0;
+            if let Some(earlier) = read_node(&earlier) {
+                check = joined(&earlier, check, is_replaced.then_some(is_upper)).map_err(refuse)?;
             }
         }
         let long = match check {
-            CheckSpec::Available(_) => format!("Available({:?})", parts(&text).unwrap_or_default().2),
+            CheckSpec::Available(_) if CheckSpec::of_bound(&text).as_ref() == Ok(&check) => {
+                format!("Available({:?})", parts(&text).unwrap_or_default().2)
+            }
             _ => ron::to_string(crate::format::validated::erased(&check)).expect("a check is plain data"),
         };
         items.push(Node::built(&long, item.span));
         names.push(name);
     }
     Ok(names)
+}
+
+/// Returns one check for two of a name. Both hold, unless the later one replaces a side: the upper, if `replaced` is true.
+fn joined(earlier: &CheckSpec, later: CheckSpec, replaced: Option<bool>) -> Result<CheckSpec, String> {
+    Ok(match (earlier, later, replaced) {
+        (CheckSpec::Metric(_, low, high), CheckSpec::Metric(name, min, max), _) => {
+            let (both_min, both_max) = (low.max(min), high.min(max));
+            match replaced {
+                Some(true) if *low <= max => CheckSpec::Metric(name, *low, max),
+                Some(false) if min <= *high => CheckSpec::Metric(name, min, *high),
+                Some(_) => CheckSpec::Metric(name, min, max),
+                None if both_min <= both_max => CheckSpec::Metric(name, both_min, both_max),
+                None => return Err(format!("no value of {name} meets this bound and the earlier one")),
+            }
+        }
+        (CheckSpec::Available(share), CheckSpec::Available(own), None) if share.get() > own.get() => {
+            earlier.clone()
+        }
+        (_, later, _) => later,
+    })
 }
 
 fn resolve(words: &MetricWords, typed: &str) -> Result<String, ParseError> {

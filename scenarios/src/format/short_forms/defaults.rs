@@ -46,7 +46,7 @@ pub(super) fn add_nodes(root: &mut Node, model: &str) {
 pub(super) fn add_clients(root: &mut Node, model: &str, setting: Option<&Node>) -> Result<(), ParseError> {
     // A long file states its duration in `run`, and has only the clients that it lists.
     let is_short = root.at(&steps_of("run.duration")).is_none() && root.field("clients").is_none();
-    let asked = ["checks", "metrics"].into_iter().filter_map(|list| root.field(list)).flat_map(Node::items);
+    let asked = root.field("checks").into_iter().flat_map(Node::items);
     let check = asked
         .filter(|_| is_short && root.field("load").is_none())
         .find(|item| item.name() != Some("Invariants"));

@@ -110,13 +110,15 @@ pub(crate) fn of_service(name: &str) -> Option<&'static str> {
 
 /// Returns the path of a field of the model, or of the only record in it that has the field. A list stands for its first item.
 pub(super) fn field_path(model: Shape, name: &str) -> Option<String> {
-    if let Some(field) = model.member(name) {
+    let (above, name) = name.split_once('.').map_or((None, name), |(above, name)| (Some(above), name));
+    if let Some(field) = model.member(name).filter(|_| above.is_none()) {
         return Some(field.name.into());
     }
     let members = model.members();
     let mut owners =
         members.iter().filter(|owner| has_fields(owner.shape.item()) && owner.shape.member(name).is_some());
-    let owner = owners.next().filter(|_| owners.next().is_none())?;
+    let owner =
+        owners.next().filter(|own| owners.next().is_none() && above.is_none_or(|above| above == own.name))?;
     Some(format!(
         "{}{}.{}",
         owner.name,

@@ -78,6 +78,7 @@ pub(super) fn lift(document: &mut Document) -> Result<(), ParseError> {
     let mut keys = take_fields(document.root_mut(), |name, _| FILE_SHAPE.member(name).is_none());
     // A topology replaces the default link, and a key such as `web.retries` needs its service.
     keys.sort_by_key(|(name, _)| (name.text.contains('.'), name.text != "topology"));
+    let before = (!keys.is_empty()).then(|| document.root().clone());
     for (mut name, mut value) in keys {
         let own = shape_at(&format!("model.{model}"));
         let meaning = other_names::meaning(own, &name.text, value.scalar().unwrap_or_default());
@@ -104,7 +105,24 @@ pub(super) fn lift(document: &mut Document) -> Result<(), ParseError> {
             None => push(document.root_mut(), name, value),
         }
     }
+    if let Some(before) = before {
+        // The number of nodes follows later, when the common settings have their values.
+        let nodes = common::nodes_path_of(&before);
+        follow(&before, document.root_mut(), |path| {
+            path.first() == Some(&Step::Name("model".into())) && Some(path) != nodes.as_deref()
+        });
+    }
     services::expand(document)
+}
+
+/// Changes those of the defaults that depend on the step from `before`, and for which `may_change` holds.
+fn follow(before: &Node, root: &mut Node, may_change: impl Fn(&[Step]) -> bool) {
+    let (stated, head) = (root.clone(), root.head());
+    let is_stated = |path: &[Step]| stated.at(path).is_some_and(|value| value.span != head);
+    let changes = common::followers(before, &stated, &is_stated);
+    for Change { path, value } in changes.into_iter().filter(|change| may_change(&change.path)) {
+        Change { path, value: Node { span: head, ..value } }.apply(root);
+    }
 }
 
 pub(super) fn is_of_the_system(word: Word) -> bool {
@@ -223,7 +241,7 @@ impl Settings {
         let mut words = take_fields(root, is_word);
         words.extend(services::take_words(root));
         words.sort_by_key(|(name, _)| {
-            Word::of(&name.text).map(|(scope, word)| (!scope.is_empty(), word as usize))
+            Word::of(&name.text).map(|(scope, word)| (word as usize, scope.is_empty()))
         });
         let of_clients =
             take_fields(root, |name, _| FILE_SHAPE.member(name).is_none() && home_of(&model, name).is_some());
@@ -267,9 +285,7 @@ impl Settings {
         }
         defaults::add_nodes(root, &model);
         if let Some(before) = before {
-            let stated = root.clone();
-            let is_stated = |path: &[Step]| stated.at(path).is_some_and(|value| value.span != stated.head());
-            common::followers(&before, &stated, &is_stated).into_iter().for_each(|change| change.apply(root));
+            follow(&before, root, |_| true);
         }
         Ok(())
     }
@@ -278,7 +294,10 @@ impl Settings {
 fn set_word(root: &mut Node, name: &Name, value: &Node) -> Result<(), ParseError> {
     let (scope, word) = Word::of(&name.text).expect("only such keys were taken");
     let no_part = || ParseError::new(format!("no part of this scenario has `{}`", name.text)).at(name.span);
-    for change in common::changes(root, scope, word, value)?.ok_or_else(no_part)? {
+    for mut change in common::changes(root, scope, word, value)?.ok_or_else(no_part)? {
+        if let Some(kind) = field_at(&change.path).and_then(|field| translate(&change.value, &field)) {
+            change.value.kind = kind;
+        }
         if scope.is_empty()
             && is_of_the_system(word)
             && change.value.span == value.span

@@ -40,7 +40,8 @@ fn resolve_names(
 ) -> Result<(Settings, TypedNames), ScenarioError> {
     let scenarios = sources.iter().map(|source| (source.scenario.as_str(), source.overrides.as_slice()));
     let mut resolver = Resolver::new(scenarios, &mut request.overrides, on_completion);
-    resolver.fit_duration(request.vary.iter().flat_map(Vary::overrides));
+    resolver
+        .fit_duration(request.vary.iter().flat_map(Vary::overrides).chain(request.change.iter().cloned()));
     request.metrics.iter_mut().try_for_each(|text| resolver.metric_or_check(text))?;
     request.bounds.iter_mut().try_for_each(|bound| resolver.bound(bound))?;
     for gate in &mut request.gates {
@@ -60,11 +61,12 @@ fn resolve_names(
     Ok((settings, resolver.typed))
 }
 
-/// Gives the healthy scenarios of several models the same clients, load and length, unless the request sets those.
+/// Gives several models, if the request has only their names, the same clients, load and length, unless the request sets those.
 fn equalize_work(request: &mut Request, on_completion: &dyn Fn(Completion<'_>)) {
     let healthy = |name: &String| {
         let loaded = load(name, &[]).ok().filter(|loaded| !loaded.scenario.clients.is_empty())?;
-        (library::healthy(loaded.scenario.model.name()) == Some(&loaded.name)).then_some(loaded.scenario)
+        (!name.contains('/') && library::healthy(loaded.scenario.model.name()) == Some(&loaded.name))
+            .then_some(loaded.scenario)
     };
     let Some(all) =
         request.scenarios.iter().map(healthy).collect::<Option<Vec<_>>>().filter(|all| all.len() > 1)
@@ -84,7 +86,7 @@ fn equalize_work(request: &mut Request, on_completion: &dyn Fn(Completion<'_>)) 
     let lines = [
         format!("clients={clients}"),
         format!("load={load}/s"),
-        longer_run(longest, &typed).unwrap_or_else(|| format!("duration={}", longest.run.duration)),
+        format!("duration={}", longer_run(longest, &typed).unwrap_or(longest.run.duration)),
         "run.quiet_period=0".into(),
     ];
     let is_stated = |line: &String| {

@@ -11,7 +11,8 @@ const RETRYING: [(&str, &str); 2] = [("Retry", "attempts"), ("GrpcRetry", "maxAt
 
 const BREAKER: &str = r#"Breaker(opens_when: Consecutive(5), open_for: "5s", probes: 1)"#;
 
-/// Changes the calls of `scope` that have the policy. If none has it, all of them get it.
+/// An override changes the calls of `scope` that have the policy. If none has it, all of them get it. A word in a file is
+/// for the calls that do not state it themselves.
 pub(super) fn changes(
     root: &Node,
     scope: &str,
@@ -31,14 +32,33 @@ pub(super) fn changes(
     if calls.is_empty() {
         calls = select(&|call| is_named(&call.to, scope));
     }
-    if calls.iter().any(|call| position(&call.node, word).is_some()) {
+    let is_in_file = value.span.source == 0;
+    if (!is_in_file || word == Word::Backoff) && calls.iter().any(|call| position(&call.node, word).is_some())
+    {
         calls.retain(|call| position(&call.node, word).is_some());
+    }
+    if is_in_file && !calls.is_empty() {
+        // A default has the span of the file's beginning.
+        calls.retain(|call| own_value(&call.node, word).is_none_or(|own| own.span == root.head()));
+        if calls.is_empty() {
+            return Err(ParseError::new(format!("each call has its own `{}`; remove this one", word.name()))
+                .at(value.span));
+        }
     }
     let mut found = Vec::new();
     for call in calls {
         found.extend(of_call(call, word, value)?);
     }
     Ok(Some(found).filter(|found| !found.is_empty()))
+}
+
+fn own_value(call: &Node, word: Word) -> Option<&Node> {
+    let layer = policies(call)[position(call, word)?].unwrapped();
+    match word {
+        Word::Backoff => layer.field("backoff"),
+        Word::Retries => layer.field("attempts").or(Some(layer)),
+        _ => Some(layer),
+    }
 }
 
 fn policies(call: &Node) -> &[Node] {

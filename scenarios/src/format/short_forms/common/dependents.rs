@@ -136,9 +136,9 @@ impl Edit<'_> {
                 if self.is_free(field) && !self.is_free(CommonSetting::NODES) =>
             {
                 let new = after.get(CommonSetting::NODES)?;
-                let wanted =
-                    value(before.get(field)?, [before.get(CommonSetting::NODES).unwrap_or(new), new]);
-                (Some(wanted) != after.get(field)).then(|| after.change(field, &wanted))
+                let old = before.get(CommonSetting::NODES);
+                let wanted = value(before.get(field)?, [old.unwrap_or(new), new]);
+                (old != Some(new) && Some(wanted) != after.get(field)).then(|| after.change(field, &wanted))
             }
             _ => None,
         }

@@ -57,7 +57,7 @@ impl Cast {
             (_, Some(words)) => words.roles.iter().map(|role| (*role, *role)).collect(),
             (_, None) => terminology.role_names().map(|role| (role, role)).collect(),
         };
-        let third = SimDuration::ms(scenario.run.duration.0 / 3 / SimDuration::ms(1).0);
+        let third = super::read::default_start(scenario.run.duration);
         Cast {
             names: world.map(|world| world.names()).unwrap_or_default(),
             size: machines.nodes,

@@ -25,11 +25,21 @@ pub(super) struct Times {
 }
 
 pub(super) fn line(text: &str, cast: &Cast) -> Result<PlannedFault, ParseError> {
+    let is_in_number =
+        |three: &[u8]| three[0].is_ascii_digit() && three[1] == b',' && three[2].is_ascii_digit();
+    if text.as_bytes().windows(3).any(is_in_number) {
+        return Err(ParseError::new("a number has no comma; write 1500ms or 1.5%"));
+    }
     let spaced = text.replace('|', " | ").replace(',', " ");
     let words: Vec<&str> = spaced.split_whitespace().collect();
     let Some((verb, sample, length)) = verbs::find(&words) else { return Err(unknown_verb(&words, cast)) };
     let (end, times) = times_in(&words, length)?;
     let mut rest = Words(words[length..end].to_vec());
+    if words[0] == "fail" && rest.0.iter().any(|word| word.ends_with('%')) {
+        let problem =
+            ParseError::new("`fail` with a share may mean requests or nodes; write `errors` or `crash`");
+        return Err(problem.correcting("fail", "errors"));
+    }
     let (target, fault) = if matches!(verb, "partition" | "isolate") {
         partition(rest, verb == "isolate", cast)?
     } else {
@@ -59,13 +69,18 @@ pub(super) fn times_in(words: &[&str], length: usize) -> Result<(usize, Times), 
     Ok((end, times(&words[end..])?))
 }
 
+/// Returns the time of a fault that states none, in a run of this length.
+pub(super) fn default_start(duration: SimDuration) -> SimDuration {
+    SimDuration::ms(duration.0 / 3 / SimDuration::ms(1).0)
+}
+
 /// Returns `usual`, or a longer duration if a fault would begin or end after that. The run then goes on after the fault.
 pub(crate) fn duration_for<'l>(lines: impl Iterator<Item = &'l str>, usual: SimDuration) -> SimDuration {
     let needed = |line: &str| {
         let (_, times) = times_in(&Vec::from_iter(line.split_whitespace()), 1).ok()?;
         let length = times.duration.and_then(|length| length.mean()).unwrap_or_default();
         let first = times.at.or_else(|| times.every?.mean());
-        let start = first.unwrap_or(SimDuration(usual.0 / 3));
+        let start = first.unwrap_or(default_start(usual));
         let end = times.until.unwrap_or(start.saturating_add(length));
         let longer = match (first, times.until) {
             (None, None) => SimDuration(length.0.saturating_mul(3)),
@@ -73,12 +88,15 @@ pub(crate) fn duration_for<'l>(lines: impl Iterator<Item = &'l str>, usual: SimD
         };
         (start >= usual || end > usual).then_some(longer)
     };
-    lines.filter_map(needed).fold(usual, Ord::max)
+    lines.flat_map(|line| line.split(',')).filter_map(needed).fold(usual, Ord::max)
 }
 
 /// Returns a line whose clause `at`, `every` or `for` has this value.
 pub(crate) fn with_time(line: &str, keyword: &str, value: &str) -> String {
-    let words: Vec<&str> = line.split_whitespace().collect();
+    let mut words: Vec<&str> = line.split_whitespace().collect();
+    if let Some(at) = words.windows(3).position(|three| three[0] == "from" && three[2] == "to") {
+        words[at + 2] = "until";
+    }
     let is_recurring = keyword == "every" || words.contains(&"every");
     let is_replaced = |clause: &[&str]| match (keyword, clause) {
         ("at", ["after", ..]) | ("for", ["until", "the", "end"]) => true,
@@ -206,6 +224,7 @@ fn partition(mut words: Words<'_>, is_isolated: bool, cast: &Cast) -> Result<(Ta
         && let [rest] | ["the", rest] = words.0[from + 1..]
         && (["rest", "others"].contains(&rest)
             || from > 0
+                && cast.names.groups.iter().all(|group| group == whom::PLAIN_GROUP)
                 && side_of(&words.0[..from], cast).is_err()
                 && ["followers", "replicas", "backups", "majority"].contains(&rest))
     {
@@ -222,6 +241,10 @@ fn partition(mut words: Words<'_>, is_isolated: bool, cast: &Cast) -> Result<(Ta
             _ if is_aimed => PartitionShape::Isolate,
             _ => PartitionShape::Halves,
         };
+        if let Some(half) = whom::half(cast).filter(|_| !is_aimed && stated.is_none()) {
+            let shape = PartitionShape::Isolate;
+            return Ok((half, Fault::Partition { shape, clients, share, message_kind: None }));
+        }
         let target = target.or_else(|| is_isolated.then(|| whom::narrowed(Target::One, cast)));
         (target, stated.unwrap_or(default))
     };

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use sim_core::SimDuration;
 
-use super::read::times_in;
+use super::read::{default_start, times_in};
 use crate::format::short_forms::bounds::outline;
 use crate::format::short_forms::surge;
 use crate::synonyms::{FAULTS, letters};
@@ -64,7 +64,7 @@ fn read(line: &str, duration: SimDuration) -> Result<(Range<SimDuration>, f64), 
         let problem = ParseError::new("a surge multiplies the load of all clients, once");
         return Err(problem.help("write `surge 3x at 5s for 10s`"));
     };
-    let start = times.at.unwrap_or(SimDuration::ms(duration.0 / 3 / SimDuration::ms(1).0));
+    let start = times.at.unwrap_or(default_start(duration));
     let end = match (times.duration, times.until) {
         (None, until) => until.unwrap_or(duration),
         (Some(sim_core::Distribution::Fixed(length)), None) => start.saturating_add(length),

@@ -94,17 +94,17 @@ impl Words<'_> {
         Some(value)
     }
 
-    /// Takes an amount with a unit. A bare number is a count of nodes, and so is the share in `30% of the nodes`.
+    /// Takes an amount with a unit, or 0. Another bare number is a count of nodes, and so is the share in `30% of the nodes`.
+    /// In `10% of stock`, the share is the amount if there is no other.
     fn amount<T: FromStr>(&mut self) -> Option<T> {
-        let is_of_nodes =
-            |index: usize| self.0.get(index + 1).is_some_and(|next| ["of", "nodes"].contains(next));
-        let mut words = self
-            .0
-            .iter()
-            .enumerate()
-            .rev()
-            .filter(|(index, word)| word.parse::<u32>().is_err() && !is_of_nodes(*index));
-        let (index, amount) = words.find_map(|(index, word)| Some((index, word.parse().ok()?)))?;
+        let rest = |index: usize| &self.0[index + 1..];
+        let is_count = |word: &str| word.parse::<u32>().is_ok_and(|count| count > 0);
+        let words = self.0.iter().enumerate().rev().filter(|(index, word)| {
+            !is_count(word)
+                && !matches!(rest(*index), ["nodes", ..] | ["of", "nodes", ..] | ["of", "the", "nodes", ..])
+        });
+        let amounts = words.filter_map(|(index, word)| Some((index, word.parse().ok()?)));
+        let (index, amount) = amounts.min_by_key(|(index, _)| rest(*index).first() == Some(&"of"))?;
         self.0.remove(index);
         Some(amount)
     }
@@ -207,8 +207,11 @@ pub(super) fn read(verb: &str, words: &mut Words<'_>) -> Option<Fault> {
 
 /// The error for a verb without its amount. `head` is the line before its times.
 pub(super) fn missing_amount(verb: &str, sample: &str, head: &str) -> ParseError {
-    ParseError::new(format!("`{verb}` needs an amount, such as {sample}"))
-        .correcting(head, &format!("{head} {sample}"))
+    // A number at the end lacks only its unit.
+    let has_number = head.rsplit(' ').next().is_some_and(|word| word.parse::<f64>().is_ok());
+    let unit = sample.split(' ').next().unwrap_or(sample).trim_start_matches(char::is_numeric);
+    let meant = if has_number { format!("{head}{unit}") } else { format!("{head} {sample}") };
+    ParseError::new(format!("`{verb}` needs an amount, such as {sample}")).correcting(head, &meant)
 }
 
 /// Returns the verb and the amount of a fault other than a partition. They may not say all about it.

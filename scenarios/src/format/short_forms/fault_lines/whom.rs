@@ -46,7 +46,7 @@ pub(super) fn read(words: &[&str], cast: &Cast) -> Result<Option<Target>, ParseE
 
 /// Keeps a random choice to the protocol's own servers, where the model has other nodes too.
 pub(super) fn narrowed(target: Target, cast: &Cast) -> Target {
-    let Some(own) = own_servers(cast) else { return target };
+    let Some((group, own)) = own_servers(cast) else { return target };
     let count = match target {
         Target::One => 1,
         Target::Some(count) => count,
@@ -54,12 +54,23 @@ pub(super) fn narrowed(target: Target, cast: &Cast) -> Target {
         Target::Majority => own / 2 + 1,
         _ => return target,
     };
-    among(count, Target::Group(PLAIN_GROUP.into()))
+    among(count, Target::Group(group.into()))
 }
 
-fn own_servers(cast: &Cast) -> Option<u32> {
-    let own = cast.names.groups.iter().filter(|group| *group == PLAIN_GROUP).count() as u32;
-    (cast.main_nodes.is_some() && (1..cast.size).contains(&own)).then_some(own)
+/// Returns a random half of the protocol's own servers, where the model has other nodes too.
+pub(super) fn half(cast: &Cast) -> Option<Target> {
+    own_servers(cast).map(|(group, own)| among((own / 2).max(1), Target::Group(group.into())))
+}
+
+/// Returns the group of the protocol's own servers and their number, if the model has other nodes too.
+fn own_servers(cast: &Cast) -> Option<(&str, u32)> {
+    let (plural, groups) = (cast.main_nodes?, &cast.names.groups);
+    let named = |name: &str| groups.iter().find(|group| *group == name);
+    let group = named(PLAIN_GROUP)
+        .or_else(|| named(plural.strip_suffix('s')?))
+        .or_else(|| named(plural.get(..1)?))?;
+    let own = groups.iter().filter(|own| *own == group).count() as u32;
+    (own < cast.size).then_some((group, own))
 }
 
 fn among_all(words: &[&str], cast: &Cast) -> Result<Option<Target>, ParseError> {
@@ -111,9 +122,12 @@ fn count(word: &str) -> Option<u32> {
 
 /// Reads `30%` of the nodes, or of a group, as the nearest count.
 fn share_of(share: Ratio, name: &[&str], cast: &Cast) -> Result<Target, ParseError> {
+    if share.get() == 0.0 {
+        return Err(ParseError::new("0% selects no node; leave the fault out"));
+    }
     let count = |all: usize| ((share.get() * all as f64).round() as u32).max(1);
     if name.is_empty() && !cast.has_parts {
-        return Ok(Target::Some(count(own_servers(cast).unwrap_or(cast.size) as usize)));
+        return Ok(Target::Some(count(own_servers(cast).map_or(cast.size, |(_, own)| own) as usize)));
     }
     match only_reading(name, cast)?.pool {
         Target::Group(group) => {
