@@ -118,8 +118,16 @@ pub fn with_typed(
     overrides: &[String],
     load: &dyn Fn(&[String]) -> Result<ValidScenario, ScenarioError>,
 ) -> Result<ValidScenario, ScenarioError> {
+    let expanded = |written| {
+        let expanded = typed_overrides::expand(written, overrides)?;
+        Ok(ValidScenario { readings: expanded.readings, ..load(&expanded.overrides)? })
+    };
     let error = match load(overrides) {
         Err(error) if !overrides.is_empty() => error,
+        // Results print `faults+=LINE` as `--fault LINE`, so both must give one run.
+        Ok(loaded) if typed_overrides::longer_run(&loaded.scenario, overrides).is_some() => {
+            return expanded(load(&[])?);
+        }
         result => return result,
     };
     let is_repaired = || (1..overrides.len()).any(|count| load(&overrides[..count]).is_ok());
@@ -129,8 +137,7 @@ pub fn with_typed(
         Err(own) if short_names::may_cause(&error, overrides) && !is_repaired() => return Err(own),
         Err(_) => return Err(error),
     };
-    let expanded = typed_overrides::expand(written, overrides)?;
-    Ok(ValidScenario { readings: expanded.readings, ..load(&expanded.overrides)? })
+    expanded(written)
 }
 
 fn load_with_paths(name_or_path: &str, overrides: &[String]) -> Result<ValidScenario, ScenarioError> {

@@ -130,15 +130,7 @@ impl Expansion {
             return Ok(());
         }
         if name == FAULT {
-            let faults = self.document.root().field("faults").map_or(&[][..], Node::items);
-            let first =
-                faults.iter().filter(|item| !item.as_text().is_some_and(short_forms::is_surge)).count();
-            self.read(match short_forms::is_surge(value) {
-                true => Reading::Surge(value.into()),
-                false => Reading::FaultsFrom(first),
-            });
-            self.last_fault = Some(value.to_string()).filter(|line| short_forms::is_line(line));
-            self.push(format!("faults+={value}"));
+            self.add_fault(value);
             return Ok(());
         }
         if let Some((service, typed)) = name.rsplit_once('.').filter(|(service, _)| self.has_service(service))
@@ -193,6 +185,17 @@ impl Expansion {
             Err(error) => return Err(error),
         }
         Ok(())
+    }
+
+    fn add_fault(&mut self, value: &str) {
+        let faults = self.document.root().field("faults").map_or(&[][..], Node::items);
+        let first = faults.iter().filter(|item| !item.as_text().is_some_and(short_forms::is_surge)).count();
+        self.read(match short_forms::is_surge(value) {
+            true => Reading::Surge(value.into()),
+            false => Reading::FaultsFrom(first),
+        });
+        self.last_fault = Some(value.to_string()).filter(|line| short_forms::is_line(line));
+        self.push(format!("faults+={value}"));
     }
 
     fn is_unread(&self, line: &str) -> bool {

@@ -120,7 +120,7 @@ impl Selection {
             None => "operations".into(),
             Some(edge) if edge.contains('→') => format!("calls on the edge {edge}"),
             Some(whom) if is_kind_or_client(whom) => format!("{whom} operations"),
-            Some(whom) => format!("calls to {whom}"),
+            Some(whom) => format!("requests to {whom}"),
         };
         let figure = match &self.figure {
             Figure::Latency(statistic) => {

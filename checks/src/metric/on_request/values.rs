@@ -155,14 +155,16 @@ fn of_counters(selection: &Selection, record: &Record, load: &Range<Time>) -> Op
         let own = edges(record).filter(|edge| whom.is_none_or(|whom| whom == *edge));
         return own.map(retries).reduce(|sum, retries| sum + retries);
     }
-    // A service that is down counts nothing, so its callers count for it. One that only reads a topic has no callers.
+    // A service that is down or hangs counts no error, so the count of its callers holds if it is worse.
     let callee = |edge| Series::ends_of(edge).and_then(|(_, to)| to.split('/').next());
     let own = Vec::from_iter(edges(record).filter(|edge| Some(*edge) == whom || callee(*edge) == whom));
     let total = |series| own.iter().map(|edge| of_edge(series, edge)).sum::<f64>();
-    let (calls, errors) = match own.is_empty() {
-        false => (total(Series::Calls), total(Series::Failures)),
-        true => (sum("requests", Some(whom?)), sum("errors", whom)),
-    };
+    let share = |(calls, errors): &(f64, f64)| if *calls > 0.0 { errors / calls } else { -1.0 };
+    let (of_callers, served) = (
+        (total(Series::Calls), total(Series::Failures)),
+        (sum("requests", Some(whom?)), sum("errors", whom)),
+    );
+    let (calls, errors) = if share(&of_callers) > share(&served) { of_callers } else { served };
     let value = match selection.figure {
         Figure::Availability => 1.0 - errors / calls,
         Figure::ErrorRate => errors / calls,

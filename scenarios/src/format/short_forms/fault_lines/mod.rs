@@ -89,7 +89,7 @@ pub(super) fn apply(document: &mut Document, line: &str) -> Result<(), Box<Diagn
         // A comma may also stand between nodes.
         let is_new = is_line(part) || presets::find(part).is_some();
         match lines.last_mut().filter(|_| !is_new) {
-            Some(last) => *last = format!("{last}, {part}"),
+            Some(last) => *last = format!("{last},{part}"),
             None => lines.push(part.into()),
         }
     }
