@@ -263,6 +263,7 @@ fn a_word_that_could_be_misread_is_refused() {
         ("solo", &["checks+=p99 > 100ms", "checks+=p99 < 50ms"]),
         ("solo", &["fault=delay 1,500ms"]),
         ("raft", &["fault=crash 0%"]),
+        ("raft", &["fault=partition n0 n1 | n2"]),
         ("service", &["fault=fail 10% of stock"]),
         ("service", &["web.closed=true"]),
         ("quorum", &["consumers=3"]),
@@ -286,9 +287,13 @@ fn two_ways_to_say_one_thing_give_one_scenario() {
             &["fault=crash every 4s", "fault.whom=leader", "fault.every=1s"],
             &["fault=crash leader every 1s"],
         ),
-        ("synod", &["fault=crash majority"], &["fault=crash 2 acceptors"]),
+        ("synod", &["fault=crash majority"], &["fault=crash 2 group a"]),
         ("lockservice", &["fault=crash 2 nodes"], &["fault=crash 2 workers"]),
-        ("pbft", &["fault=partition"], &["fault=isolate 2 replicas"]),
+        ("raft", &["election_timeout=1s"], &["model.election_timeout=1s to 2s"]),
+        ("detectors", &["detector=timeout"], &[]),
+        ("crdt", &["mode=state"], &["mode=States"]),
+        ("service", &["fault=crash one cart replica"], &["fault=crash 1 cart"]),
+        ("pbft", &["fault=partition"], &["fault=isolate 2 group n"]),
     ] {
         let hash = |lines: &[&str]| with(model, lines).unwrap_or_else(|why| panic!("{why}")).hash;
         assert_eq!(hash(one), hash(other), "{one:?}");

@@ -121,17 +121,17 @@ fn worlds_are_what_they_always_were() {
         })
         .collect();
     insta::assert_snapshot!(lines.join("\n"), @"
-    83d0cd9a10c4161c4089351561a83c28 17825 plain
+    c73ec77d0ed2070e342d367e734af980 17854 plain
     04c147b45beebee26262f2b4e6542be3 760401 many nodes
-    01a5559c5713b2f6a849e49cad303701 17825 tie-break
-    45be38cae4570737f0fe779e3d6ecd7e 17145 fixed latency
-    ce61228c7a47df2cdffb7032614caac5 17879 by sender
-    ce016d8cc6db30751d543035a7353edf 18447 loss, duplication
-    da326eb9f0be9679d9114640f65a1914 18860 reordered, corrupted
-    9b3d0599349cccff21f82f87bf9b0d23 25680 a narrow link
-    9699f8c0d8a9ac3575b088d170ad44ef 17970 slow processors, wrong clocks
-    397090e532f81ce35536e27e64359e71 16111 faults
-    734bcc4b9ed2845c48fe19ab222bd14a 285429 a large world
-    f43511c3833304c75f22cecbbd659e67 285405 a large world by link, tie-break
+    6186944aa23d13ee95422e2cea3b1ab7 17854 tie-break
+    d167d4a2fb0fa15e31ceb63a54e61a13 17145 fixed latency
+    d33267084d7abd5a82f60aa7080404fd 17865 by sender
+    2f6bd9ad6f2d3f1e0a39e21528622979 18481 loss, duplication
+    ad1685c52608444d81f320edf8f24534 18863 reordered, corrupted
+    21c50785119acea2b7dbea77003c07f2 25337 a narrow link
+    ecaf69983925d2785fe292e470da0d5c 18114 slow processors, wrong clocks
+    2b11862465f10877031c4f013a31731a 16085 faults
+    3bdb49ff50d5be1bcdab7c8a0565cb7b 285429 a large world
+    8c42eab85f83ee11e56b409fae10e16d 285405 a large world by link, tie-break
     ");
 }

@@ -29,7 +29,7 @@ pub struct OverrideArgs {
     /// the scenario's own, as in nodes=7 or cart.retries=2; or those in @FILE; repeatable
     #[arg(long = "set", value_name = "NAME=VALUE", display_order = 0, add = crate::cli::complete::fields())]
     pub set: Vec<String>,
-    /// Add a fault, as in "crash leader at 5s for 2s", "partition n0 n1 | n2" or "slow stock 3x"; repeatable.
+    /// Add a fault, as in "crash leader at 5s for 2s", "partition minority" or "slow stock 3x"; repeatable.
     /// `squall list faults` has all verbs
     #[arg(long, value_name = "LINE", display_order = 0)]
     fault: Vec<String>,

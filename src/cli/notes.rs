@@ -5,6 +5,7 @@ use scenarios::campaigns::manifest::RunManifest;
 use scenarios::format::escape::{as_options, quoted};
 use scenarios::format::short_forms::{FaultLines, Reading};
 use scenarios::format::validated::ValidScenario;
+use scenarios::metrics::definition;
 use studies::options::metric_names::Completion;
 
 /// Most readings that a command prints, and most paths in one.
@@ -49,6 +50,18 @@ fn sentences(reading: &Reading, loaded: &ValidScenario) -> Vec<String> {
         }
     };
     vec![sentence]
+}
+
+/// Prints the definition of each metric that a command has asked for.
+pub fn requested(loaded: &ValidScenario) {
+    let words = loaded.scenario.metric_words();
+    for typed in loaded.overrides.iter().filter_map(|line| line.strip_prefix("metrics+=")) {
+        if let Some((full, definition)) =
+            words.resolve(typed).ok().and_then(|full| definition(&full).map(|text| (full, text)))
+        {
+            completion(Completion::Metric { typed, full: &full, definition: &definition });
+        }
+    }
 }
 
 /// Prints the dropped settings of a folder's scenarios.

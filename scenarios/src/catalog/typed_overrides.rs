@@ -10,6 +10,7 @@ use crate::format::short_forms::common::{self, Change};
 use crate::format::short_forms::other_names;
 use crate::format::short_forms::{self, FaultLines, Part, Reading, Word};
 use crate::format::validated::ValidScenario;
+use crate::syntax::write::on_one_line;
 use crate::syntax::{Document, Node, ParseError, SourceSpan, Step, letters, path_steps, path_text};
 use sim_core::types::describe::Shape;
 
@@ -163,6 +164,9 @@ impl Expansion {
         }
         let model = self.valid.scenario.model.name();
         let own = short_forms::homes(model).next().map_or(Shape::NOTHING, |(_, shape)| shape);
+        if self.add_own_field(own, line) {
+            return Ok(());
+        }
         let meaning = other_names::meaning(own, name, value).filter(|_| !line.contains("+="));
         if let Some(meaning) = &meaning
             && Word::of(&meaning.name).is_none()
@@ -185,6 +189,27 @@ impl Expansion {
             Err(error) => return Err(error),
         }
         Ok(())
+    }
+
+    /// Adds a field of the model whose value is short for another. Returns false for any other line.
+    fn add_own_field(&mut self, model: Shape, line: &str) -> bool {
+        let (name, value) = (name_of(line), value_of(line));
+        let path = format!("model.{}.{name}", self.valid.scenario.model.name());
+        if let Some(range) = other_names::spread(model, name, value) {
+            self.read(Reading::Word { name: name.into(), value: value.into(), paths: vec![path.clone()] });
+            self.read(Reading::Follower(format!("{name}={range}")));
+            self.push(format!("{path}={range}"));
+            return true;
+        }
+        // The name of the present choice keeps its values.
+        let present = self.document.root().field("model").and_then(|model| model.field(name));
+        let kept = present.filter(|own| own.name().is_some_and(|own| letters(own) == letters(value)));
+        let Some(kept) = kept.map(on_one_line).filter(|_| self.tried(&format!("{path}={value}")).is_err())
+        else {
+            return false;
+        };
+        self.add_path(&format!("{name}={kept}"), path);
+        true
     }
 
     fn add_fault(&mut self, value: &str) {

@@ -104,10 +104,13 @@ pub(crate) fn choice_named(variants: &[Member], name: &str) -> Option<Member> {
             .iter()
             .filter(|own| own.aliases.iter().chain([&own.name]).any(|own| letters(own) == wanted));
         let own = found.next().filter(|_| found.next().is_none()).copied();
+        let plural =
+            || variants.iter().find(|own| letters(own.name).strip_suffix('s') == Some(&wanted)).copied();
         let model = |name: &str| {
             variants.iter().find(|own| letters(own.name) == name && has_fields(own.shape)).copied()
         };
-        own.or_else(|| CHOICES.meanings_of(name).find_map(|name| Member::find(variants, name)))
+        own.or_else(plural)
+            .or_else(|| CHOICES.meanings_of(name).find_map(|name| Member::find(variants, name)))
             .or_else(|| MODELS.meanings_of(name).find_map(model))
     })
 }

@@ -57,6 +57,7 @@ pub struct ExploreArgs {
 /// Runs a scenario with many seeds.
 pub fn explore(args: &ExploreArgs) -> Result<ExitCode, CliError> {
     let loaded = scenarios::resolve::load(&args.scenario.scenario, &args.scenario.overrides.set)?;
+    notes::requested(&loaded);
     // `check_sample` prints those of programs.
     if loaded.scenario.model.external().is_none() {
         notes::beside_caveats(&loaded, args.json);

@@ -79,6 +79,7 @@ pub struct RunArgs {
 pub fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     let (loaded, attempt) = attempt::load(args)?;
     notes::readings([&loaded]);
+    notes::requested(&loaded);
     notes::beside_caveats(&loaded, args.json);
     let seed = args.seed.unwrap_or_else(|| loaded.seed());
     say!("squall: {} with seed {seed}", loaded.name);

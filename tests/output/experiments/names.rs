@@ -41,7 +41,7 @@ fn an_ambiguous_or_unknown_name_lists_candidates() {
 #[test]
 fn a_study_says_if_a_setting_is_idle_or_loses_its_randomness() {
     for (vary, expected) in [
-        ("election_timeout=200ms..400ms:2", Some("not_random")),
+        ("model.election_timeout=200ms..400ms:2", Some("not_random")),
         ("election_timeout.mean=200ms..400ms:2", None),
         ("uncertainty=1ms,2ms", Some("without_effect")),
     ] {

@@ -1,5 +1,6 @@
 //! Finds the setting for a name in another spelling, such as `min.insync.replicas`, or in the glossary's other words.
 
+use sim_core::SimDuration;
 use sim_core::types::describe::{Member, Shape};
 
 use super::common::{Change, Word};
@@ -101,6 +102,13 @@ fn of_choice(model: Shape, name: &str, value: &str) -> Option<Meaning> {
     let members = model.members();
     let mut found = members.iter().filter_map(of_field);
     found.next().filter(|_| found.next().is_none())
+}
+
+/// Returns the range for which a plain `election_timeout` stands, as in etcd. Equal timeouts would split every vote.
+pub(crate) fn spread(model: Shape, name: &str, value: &str) -> Option<String> {
+    let field = model.member(name).filter(|field| field.name == "election_timeout")?;
+    let time: SimDuration = value.parse().ok().filter(|_| field.shape.member("Uniform").is_some())?;
+    Some(format!("{time} to {}", time.saturating_add(time)))
 }
 
 /// Returns the field of a service that the glossary has for another name: `workers` for `concurrency`.

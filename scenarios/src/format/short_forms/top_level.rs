@@ -81,6 +81,9 @@ pub(super) fn lift(document: &mut Document) -> Result<(), ParseError> {
     let before = (!keys.is_empty()).then(|| document.root().clone());
     for (mut name, mut value) in keys {
         let own = shape_at(&format!("model.{model}"));
+        if let Some(range) = other_names::spread(own, &name.text, value.scalar().unwrap_or_default()) {
+            value.kind = Kind::Text(range);
+        }
         let meaning = other_names::meaning(own, &name.text, value.scalar().unwrap_or_default());
         if let Some(meaning) = meaning {
             meaning

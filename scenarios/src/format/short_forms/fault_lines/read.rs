@@ -13,6 +13,9 @@ use crate::syntax::{ParseError, distributions, nearest};
 /// The end of a fault that recurs and never heals.
 pub(super) const LASTING: &str = "until the end";
 
+/// The word of a partition whose sides leave servers out.
+pub(super) const PARTIAL: &str = "only";
+
 const KEYWORDS: [&str; 6] = ["at", "after", "from", "every", "for", "until"];
 
 #[derive(Default)]
@@ -218,7 +221,7 @@ fn planned(times: Times, target: Target, fault: Fault, cast: &Cast) -> Result<Pl
 /// Reads `n0 n1 | n2 n3`, a target, a shape, or both. Without any, a partition makes two halves.
 fn partition(mut words: Words<'_>, is_isolated: bool, cast: &Cast) -> Result<(Target, Fault), ParseError> {
     let (clients, share) = (words.phrase("with clients"), words.after("dropping").unwrap_or(Ratio::ONE));
-    let stated = words.choice(&SHAPES);
+    let (is_partial, stated) = (words.phrase(PARTIAL), words.choice(&SHAPES));
     // The other side of `leader from followers` is the rest.
     if let Some(from) = words.0.iter().position(|word| matches!(*word, "|" | "from"))
         && let [rest] | ["the", rest] = words.0[from + 1..]
@@ -232,7 +235,11 @@ fn partition(mut words: Words<'_>, is_isolated: bool, cast: &Cast) -> Result<(Ta
     }
     let (target, shape) = if words.0.iter().any(|word| matches!(*word, "|" | "from")) && stated.is_none() {
         let sides = words.0.split(|word| matches!(*word, "|" | "from")).map(|side| side_of(side, cast));
-        (None, PartitionShape::Groups(sides.collect::<Result<_, _>>()?))
+        let sides: Vec<Vec<String>> = sides.collect::<Result<_, _>>()?;
+        if !is_partial {
+            refuse_bridges(&sides, &words.0, cast)?;
+        }
+        (None, PartitionShape::Groups(sides))
     } else {
         let target = whom::read(&words.0, cast)?;
         let is_aimed = is_isolated || target.is_some();
@@ -249,6 +256,23 @@ fn partition(mut words: Words<'_>, is_isolated: bool, cast: &Cast) -> Result<(Ta
         (target, stated.unwrap_or(default))
     };
     Ok((target.unwrap_or_default(), Fault::Partition { shape, clients, share, message_kind: None }))
+}
+
+/// Refuses sides that leave servers out, because those would still connect all sides.
+fn refuse_bridges(sides: &[Vec<String>], words: &[&str], cast: &Cast) -> Result<(), ParseError> {
+    let servers =
+        cast.names.nodes.iter().zip(&cast.names.groups).filter(|(_, group)| *group == whom::PLAIN_GROUP);
+    let (named, left): (Vec<&str>, Vec<&str>) = servers
+        .map(|(node, _)| node.as_str())
+        .partition(|node| sides.iter().flatten().any(|own| own == node));
+    if cast.has_parts || named.len() < 2 || left.is_empty() {
+        return Ok(());
+    }
+    let (left, last) = (left.join(" "), words.last().copied().unwrap_or_default());
+    let problem = ParseError::new(format!(
+        "no side has {left}, which would still reach all sides; add them, or write `partition {PARTIAL} …` for that"
+    ));
+    Err(problem.correcting(last, &format!("{last} {left}")))
 }
 
 /// Returns the nodes on one side of a partition. Each word is a node, a client, a service or a zone.

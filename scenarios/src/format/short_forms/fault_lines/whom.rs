@@ -75,7 +75,11 @@ fn own_servers(cast: &Cast) -> Option<(&str, u32)> {
 
 fn among_all(words: &[&str], cast: &Cast) -> Result<Option<Target>, ParseError> {
     let is_filler = |word: &&str| ["the", "of", "random"].contains(word);
-    let is_unit = |word: &&str| ["node", "nodes", "instance", "instances"].contains(word);
+    let has_replicas = cast.has_parts && cast.roles.iter().all(|(role, _)| *role != "replica");
+    let is_unit = |word: &&str| {
+        ["node", "nodes", "instance", "instances"].contains(word)
+            || has_replicas && ["replica", "replicas"].contains(word)
+    };
     let is_own = |word: &&str| cast.names.groups.iter().any(|group| group == word);
     let kept: Vec<&str> = words.iter().copied().filter(|word| !is_filler(word) || is_own(word)).collect();
     let target = match kept[..] {

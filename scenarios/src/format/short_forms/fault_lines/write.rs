@@ -114,6 +114,11 @@ impl<'a> FaultLines<'a> {
         let sides =
             |groups: &[Vec<String>]| groups.iter().map(|side| side.join(" ")).collect::<Vec<_>>().join(" | ");
         let whom = match shape {
+            PartitionShape::Groups(groups)
+                if read::line(&format!("partition {}", sides(groups)), &self.cast).is_err() =>
+            {
+                format!("{} {}", read::PARTIAL, sides(groups))
+            }
             PartitionShape::Groups(groups) => sides(groups),
             _ if !planned.fault.needs_targets() && planned.target == Target::One => String::new(),
             _ => self.whom(&planned.target)?,
