@@ -170,7 +170,7 @@ fn a_message_that_arrived_after_a_later_one_leads() {
     check::<Raft>(
         "raft/late-heartbeat",
         &[],
-        &["\"heartbeat", "reaches n2 late", "after \"append", "log truncated"],
+        &["\"heartbeat", "reaches n1 late", "after \"append", "log truncated"],
     );
 }
 
@@ -192,12 +192,11 @@ fn faults_that_the_failure_does_not_need_are_left_out() {
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_repeated_refusal_and_a_harmless_late_message_are_no_causes() {
     let story = tell_capsule(include_str!("failures/early-read.capsule"));
-    assert_leads_with(&story, &["n3 answers \"read x1\"", "does not show \"write x1 121\", although"]);
-    assert_has_cause(&story, &["n3 has been leader for only"]);
-    // With other random draws, 37 of 80 runs fail after this crash, and 3 of 80 without it.
+    assert_leads_with(&story, &["n0 answers \"read x0\"", "does not show \"write x0 80\", although"]);
+    assert_has_cause(&story, &["n0 has been leader for only"]);
     let mut tested = story.causes.iter().filter(|cause| !cause.trials.is_empty());
     assert_ne!(tested.clone().count(), 0, "{}", text(&story));
-    assert!(tested.all(|cause| cause.text.contains("Without the crash at 4.164 s")), "{}", text(&story));
+    assert!(tested.all(|cause| cause.text.contains("Without the crash at 3.157 s")), "{}", text(&story));
     for claim in ["forgets", " late, "] {
         assert!(!text(&story).contains(claim), "{}", text(&story));
     }

@@ -46,8 +46,8 @@ fn the_summary_names_seed_verdict_and_the_way_back() {
         "PASS",
         "linearizable",
         "fingerprint",
-        "squall replay raft/minority-partition --seed 1",
-        "Partition",
+        "squall run raft/minority-partition --seed 1",
+        "partition n2 n4 | n0 n1 n3 at 5s for 5s",
     ] {
         assert!(text.contains(part), "{part}: {text}");
     }

@@ -28,7 +28,10 @@ pub fn explain(name: &str) -> Result<String, Vec<String>> {
         Ok(text) => sections.push(text),
         Err(near) => {
             // A plain word of the glossary stands in many texts.
-            if sections.is_empty() || name.contains('_') {
+            if sections.is_empty()
+                || name.contains('_')
+                || name.chars().skip(1).any(char::is_uppercase) && name.contains(char::is_lowercase)
+            {
                 sections.extend(product_setting(name));
             }
             if sections.is_empty() {

@@ -124,7 +124,8 @@ impl Node {
     pub(crate) fn entry(&mut self, path: &[Step]) -> Option<&mut Node> {
         let Some((step, rest)) = path.split_first() else { return Some(self) };
         if self.name() == Some("Some") {
-            return children_mut(self).next()?.entry(path);
+            let is_named = matches!(step, Step::Name(name) if name == "Some");
+            return children_mut(self).next()?.entry(if is_named { rest } else { path });
         }
         let next = match step {
             Step::Index(index) => children_mut(self).nth(*index)?,

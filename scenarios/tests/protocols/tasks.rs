@@ -44,7 +44,7 @@ fn a_replicated_coordinator_lets_the_others_go_on() {
     let (name, check) = ("tx/two-phase-blocks", "share 21s to 39s");
     // On about one seed in five, no order needs a key that the crashed coordinator has locked, so nothing fails. This
     // list omits such seeds.
-    for seed in [1, 2, 3, 6, 7] {
+    for seed in [1, 3, 5, 6, 7] {
         assert_eq!(judged(name, check, &[], seed).0, "fail", "seed {seed}");
         let cured = judged(name, check, &["model.Transactions.replicated=true"], seed);
         assert_eq!(cured.0, "pass", "seed {seed}: {}", cured.1);

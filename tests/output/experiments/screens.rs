@@ -31,7 +31,7 @@ fn the_commands_of_the_readme_print_no_warning() {
         lines.filter_map(|line| line.strip_prefix("squall ").or(line.strip_prefix("cargo run -- ")));
     // The others need a program or a browser.
     let commands: Vec<&str> = commands.filter(|line| !line.contains("--bin") && *line != "play").collect();
-    assert_eq!(commands.len(), 4);
+    assert_eq!(commands.len(), 7);
     for line in commands {
         let output = run_in(&folder("experiments/quiet"), line);
         let printed = crate::common::out(&output) + &err(&output);
