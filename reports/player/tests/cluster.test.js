@@ -31,7 +31,7 @@ async function stage(address, options) {
 }
 
 test('a click selects a node or the operation of a client, and a click beside them selects nothing', async () => {
-  const player = await stage(`${report('raft/minority-partition')}#t=5.266s`);
+  const player = await stage(`${report('raft/minority-partition')}#t=5.163s`);
   assert.equal(await player.count('.l-wall'), 1);
   assert.ok((await player.texts()).includes('leader, term 2'));
   await player.click('[data-peer="2"]');

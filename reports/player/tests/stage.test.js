@@ -18,8 +18,8 @@ const marked = async (player) => {
 };
 
 test('a typed time leads to the step that the page shows with it, and its node is marked', async () => {
-  const player = await openDebugger(`${report('raft/minority-partition')}#t=5.265s`);
-  assert.equal(await player.now(), '5.265 s');
+  const player = await openDebugger(`${report('raft/minority-partition')}#t=5.162s`);
+  assert.equal(await player.now(), '5.162 s');
   assert.match(await player.said(), /^n1 becomes leader/);
   assert.deepEqual(await marked(player), ['n1']);
   await player.end();
