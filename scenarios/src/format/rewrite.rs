@@ -57,7 +57,11 @@ pub fn rewrite(
 /// YAML is for people, so it gets the short forms. JSON is for programs, so its fields stay in their places.
 fn of_scenario(root: &Node, notation: Notation) -> Data {
     let model = root.field("model").and_then(Node::name).unwrap_or_default();
-    let tree = if notation == Notation::Yaml { short_forms::shortened(root.clone()) } else { root.clone() };
+    let tree = match notation {
+        Notation::Yaml => short_forms::shortened(root.clone()),
+        Notation::Json => short_forms::without_lines(root.clone()),
+        Notation::Ron => root.clone(),
+    };
     let Kind::Record(_, fields) = tree.kind else {
         return Data::Mapping(Vec::new());
     };

@@ -77,6 +77,22 @@ fn a_curve_has_the_typed_values_and_runs_of_one_length() {
 }
 
 #[test]
+fn json_has_fields_where_yaml_has_lines() {
+    let dir = folder("language/json");
+    let text = "model: zab\nfaults: [surge 2x, crash leader at 5s]\nchecks: [availability >= 95%]\n";
+    std::fs::write(dir.join("a.yaml"), text).unwrap();
+    let shown = out(&squall(&dir, &["show", "a.yaml", "--json"]));
+    let file: serde_json::Value = serde_json::from_str(&shown).unwrap();
+    assert_eq!(file["faults"][1]["when"]["At"], "5s", "{shown}");
+    assert_eq!(file["checks"][0]["Available"], "95%", "{shown}");
+    std::fs::write(dir.join("a.json"), shown).unwrap();
+    let hash = |name| {
+        serde_json::from_str::<serde_json::Value>(&out(&squall(&dir, &["run", name, "--json"]))).unwrap()["fingerprint"].clone()
+    };
+    assert_eq!(hash("a.yaml"), hash("a.json"));
+}
+
+#[test]
 fn all_mistakes_of_a_file_come_at_once() {
     let dir = folder("language/file");
     let text = "model: zab\nnodes: 3\nhartbeat: 20ms\ncolour: red\nlatency: fast\nfaults: [crash leadr]\n";

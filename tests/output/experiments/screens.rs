@@ -1,6 +1,6 @@
 //! Tests that a command's default text is short, and that its next step works.
 
-use super::{run_in, suggested, text, text_in};
+use super::{suggested, text, text_in};
 use crate::common::{err, folder};
 
 #[test]
@@ -33,7 +33,12 @@ fn the_commands_of_the_readme_print_no_warning() {
     let commands: Vec<&str> = commands.filter(|line| !line.contains("--bin") && *line != "play").collect();
     assert_eq!(commands.len(), 7);
     for line in commands {
-        let output = run_in(&folder("experiments/quiet"), line);
+        // The odd parts stand in quotes.
+        let parts = line.split('"').enumerate();
+        let words = parts
+            .flat_map(|(at, part)| if at % 2 == 1 { vec![part] } else { part.split_whitespace().collect() });
+        let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_squall"));
+        let output = command.args(words).current_dir(folder("experiments/quiet")).output().unwrap();
         let printed = crate::common::out(&output) + &err(&output);
         assert!(
             ["warning", "caveat", "error:"].iter().all(|word| !printed.contains(word)),

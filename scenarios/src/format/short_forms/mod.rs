@@ -36,7 +36,7 @@ pub(crate) use fault_lines::{Part, duration_for, is_line, is_surge, with_factor,
 pub(crate) use listing::{ShortField, fields};
 pub use reading::Reading;
 #[cfg(not(target_arch = "wasm32"))]
-pub(crate) use shorten::{shape_of_key, shortened};
+pub(crate) use shorten::{shape_of_key, shortened, without_lines};
 pub use top_level::homes;
 pub(crate) use top_level::keys;
 

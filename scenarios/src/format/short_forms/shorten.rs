@@ -1,4 +1,4 @@
-//! Rewrites a user's file with all short forms, for `show` and `new`.
+//! Rewrites a user's file with all short forms, or without lines, for `show` and `new`.
 
 use std::collections::BTreeMap;
 
@@ -6,6 +6,7 @@ use sim_core::types::describe::Shape;
 
 use super::common::{self, Word};
 use super::contract::shorten_values;
+use super::fault_lines;
 use super::services::STEPS;
 use super::top_level::home_of;
 use crate::format::presets;
@@ -47,6 +48,23 @@ pub(crate) fn shortened(mut root: Node) -> Node {
         step(&mut shorter);
         if read(&shorter).as_ref() == Some(&scenario) {
             root = shorter;
+        }
+    }
+    root
+}
+
+/// Returns the tree of a scenario file with fields in place of its faults' lines and its bounds. A surge stays a line.
+pub(crate) fn without_lines(mut root: Node) -> Node {
+    let Ok(long) = scenario_document("", &pretty_print(&root, 0, 0), &[]) else { return root };
+    for list in ["faults", "checks", "demonstrates"] {
+        let items = root.field_mut(list).into_iter().flat_map(children_mut);
+        let items = items.filter(|item| !item.as_text().is_some_and(fault_lines::is_surge));
+        for (item, long) in items.zip(long.root().field(list).map_or(&[][..], Node::items)) {
+            if item.as_text().is_some() {
+                let fault = read_node(long).filter(|_| list == "faults");
+                *item = fault
+                    .map_or(long.clone(), |fault| Node::built(&fault_lines::long_text(&fault), item.span));
+            }
         }
     }
     root

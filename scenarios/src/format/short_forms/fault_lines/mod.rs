@@ -22,7 +22,7 @@ pub(crate) use surges::{is_surge, with_factor};
 pub use verbs::{VERBS, Verb};
 pub use write::FaultLines;
 pub(crate) use write::Part;
-pub(super) use write::contract;
+pub(super) use write::{contract, long_form as long_text};
 
 /// Replaces each line among the faults by its long form, and each target in words by its own.
 pub(super) fn expand(document: &mut Document) -> Result<(), Box<Diagnostic>> {

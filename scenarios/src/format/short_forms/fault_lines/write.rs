@@ -219,7 +219,7 @@ fn times(planned: &PlannedFault) -> Option<String> {
 }
 
 /// Returns a fault as RON on one line, without its defaults.
-fn long_form(fault: &PlannedFault) -> String {
+pub(in super::super) fn long_form(fault: &PlannedFault) -> String {
     let mut root = Node::of(fault, SourceSpan { source: 0, start: 0, end: 0 });
     for path in crate::syntax::write::fields(&root) {
         let shorter = crate::syntax::write::without(&root, &path);
