@@ -192,7 +192,7 @@ const MEASURED: &[(&str, &str)] = &[
     ("replication/split-brain-without-fencing", "clients stale_reads lost_writes lag convergence_time"),
     ("product/patroni", "clients lost_writes lag convergence_time"),
     ("product/sentinel", "clients lost_writes lag convergence_time"),
-    ("lock/lost-lease", "clients"),
+    ("lock/lost-lease", "clients lost_writes"),
     ("contention/backoff-full", ""),
     ("puzzle/commit-dirty-read", "clients"),
     ("log/retries-out-of-order", "clients lost_writes duplicates convergence_time"),

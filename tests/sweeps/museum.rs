@@ -177,7 +177,7 @@ const CAUSES: [(&str, &str); 14] = [
     ("quorum/lww-skew-loses-writes", "No node ever shows"),
     ("raft/acknowledged-before-sync", "without x4 = 684"),
     ("raft/forgotten-vote", "without voted for n3"),
-    ("raft/late-heartbeat", "discards entry 596"),
+    ("raft/late-heartbeat", "discards entry 594"),
     ("raft/learner-without-vote", "learners {n2} for n2"),
     ("raft/removed-server", "{n0 n1 n2 n3 n4} for n4"),
     ("raft/stale-membership", "membership {n0 n1} for n0"),

@@ -79,7 +79,7 @@ impl Model for LockService {
         "a lock under a lease with fencing tokens, workers that share it, and a storage";
 
     fn quantities(&self) -> &'static [(CommonQuantity, &'static str)] {
-        &[]
+        &[(CommonQuantity::LostWrites, "lost_writes")]
     }
 
     const WORDS: Option<Vocabulary> = Some(Vocabulary {

@@ -6,6 +6,7 @@ use checks::metric::on_request::{self, FALSE_POSITIVES, Figure, Selection, is_ki
 use checks::properties::bounds::OPEN_END;
 use models::interface::CommonQuantity;
 use sim_core::clients::workload::OperationKind;
+use sim_core::faults::WITHOUT_TARGET;
 use sim_core::{Call, Ratio, SimDuration, Value};
 
 use super::{CheckSpec, Scenario};
@@ -32,7 +33,8 @@ impl Scenario {
             quantities: of_clients.chain(model.quantities()).chain(&messages).copied().collect(),
             entry_points: (0..).map_while(method).collect(),
             services: components.into_iter().flatten().map(|component| component.group).collect(),
-            marks: model.constants().words[0].map(|words| words.all_marks().collect()),
+            marks: model.constants().words[0]
+                .map(|words| words.all_marks().chain([WITHOUT_TARGET]).collect()),
             seen: Vec::new(),
         }
     }

@@ -50,7 +50,48 @@ pub(crate) fn shortened(mut root: Node) -> Node {
             root = shorter;
         }
     }
+    sort_keys(&mut root, scenario.model.name());
     root
+}
+
+/// Puts each key where the long form has the field that it stands for, so that the order does not depend on the input's.
+fn sort_keys(root: &mut Node, model: &str) {
+    let sort = |node: &mut Node, rank: &dyn Fn(&str) -> Vec<Option<usize>>| {
+        if let Kind::Record(_, fields) = &mut node.kind {
+            fields.sort_by_cached_key(|(name, _)| rank(&name.text));
+        }
+    };
+    let ranks = |mut shape: Shape, path: &str| {
+        let step = |name: &str| {
+            let index = shape.members().iter().position(|member| member.name == name);
+            shape = shape.member(name).map_or(Shape::NOTHING, |member| member.shape);
+            index
+        };
+        path.split('.').map(step).collect()
+    };
+    sort(root, &|key| match (key, home_of(model, key)) {
+        ("latency" | "loss", _) => ranks(FILE_SHAPE, &format!("network.link.{key}")),
+        (_, Some((path, _))) if FILE_SHAPE.member(key).is_none() => ranks(FILE_SHAPE, &path),
+        _ => ranks(FILE_SHAPE, key),
+    });
+    if let (Some(services), Some((_, Shape::Map([_, shape])))) =
+        (root.field_mut("services"), home_of(model, "services"))
+    {
+        let is_step = |key: &str| STEPS.iter().any(|(field, _)| *field == key);
+        let long = |key: &str| {
+            ranks(
+                *shape,
+                if key == "replicas" {
+                    "instances"
+                } else if is_step(key) {
+                    "steps"
+                } else {
+                    key
+                },
+            )
+        };
+        children_mut(services).for_each(|service| sort(service, &long));
+    }
 }
 
 /// Returns the tree of a scenario file with fields in place of its faults' lines and its bounds. A surge stays a line.
