@@ -5,7 +5,7 @@
 
 use sim_core::types::describe::Shape;
 
-use crate::format::schema::{FILE_SHAPE, ModelSpec, RunSpec};
+use crate::format::schema::{FILE_SHAPE, RunSpec};
 use crate::syntax::Document;
 
 /// Name and contents of each library scenario, sorted by name.
@@ -94,9 +94,9 @@ pub(crate) fn run(name: &str) -> Option<RunSpec> {
     Document::parse(text(name)?, name, FILE_SHAPE, &[]).ok()?.field("run")?.read().ok()
 }
 
-/// Returns the model of a library scenario, with its settings.
-pub(crate) fn model(name: &str) -> Option<ModelSpec> {
-    Document::parse(text(name)?, name, FILE_SHAPE, &[]).ok()?.field("model")?.read().ok()
+/// Returns the text of a library scenario's model, with its settings.
+pub(crate) fn model(name: &str) -> Option<String> {
+    Document::parse(text(name)?, name, FILE_SHAPE, &[]).ok()?.text_at("model").map(String::from)
 }
 
 /// Returns all tags used in the library, sorted.

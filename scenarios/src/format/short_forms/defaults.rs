@@ -24,7 +24,7 @@ pub(super) fn complete_model(root: &mut Node) {
             || read_node::<ModelSpec>(&Node::built(&format!("{name}()"), span)).is_none())
         && let Some(model) = library::model(healthy)
     {
-        root.set("model", Node::of(&model, span));
+        root.set("model", Node::built(&model, span));
     }
 }
 
