@@ -19,7 +19,7 @@ use crate::syntax::{distributions, locate, spellings};
 ///
 /// # Errors
 /// A record sets the same field under two names.
-pub(super) fn standardize_tree(root: &mut Node, shape: Shape) -> Result<(), ParseError> {
+pub(crate) fn standardize_tree(root: &mut Node, shape: Shape) -> Result<(), ParseError> {
     Renamer::default().value(root, shape)
 }
 

@@ -30,7 +30,7 @@ pub(crate) mod variants;
 pub mod write;
 
 pub use crate::synonyms::letters;
-pub(crate) use aliases::{choice_named, without_aliases};
+pub(crate) use aliases::{choice_named, standardize_tree, without_aliases};
 pub use de::{raise, read_at, read_by, read_variant, tree_of, variant_name};
 pub use diagnostic::Diagnostic;
 pub use error::{Correction, ParseError, kind_of, lowercase_words, nearest};

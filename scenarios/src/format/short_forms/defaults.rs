@@ -4,12 +4,12 @@ use sim_core::SimDuration;
 
 use super::common::{self, Change};
 use super::fault_lines;
-use super::top_level::model_name;
+use super::top_level::{model_name, shape_at};
 use crate::format::library;
 use crate::format::schema::ModelSpec;
 use crate::format::schema::load::has_entry_points;
 use crate::syntax::write::children;
-use crate::syntax::{Node, ParseError, read_node, steps_of};
+use crate::syntax::{Node, ParseError, read_node, standardize_tree, steps_of};
 
 const DURATION_MIN: SimDuration = SimDuration::secs(30);
 
@@ -24,7 +24,9 @@ pub(super) fn complete_model(root: &mut Node) {
             || read_node::<ModelSpec>(&Node::built(&format!("{name}()"), span)).is_none())
         && let Some(model) = library::model(healthy)
     {
-        root.set("model", Node::built(&model, span));
+        let mut model = Node::built(&model, span);
+        standardize_tree(&mut model, shape_at("model")).expect("the library is valid");
+        root.set("model", model);
     }
 }
 
