@@ -137,6 +137,16 @@ fn a_replica_lags_by_the_latency_of_its_link_or_by_its_time_away() {
 }
 
 #[test]
+fn replicas_converge_as_slowly_as_they_catch_up_under_load() {
+    // Each link has 1 ms, apart from the slow one.
+    for model in ["quorum", "crdt", "log", "kafka"] {
+        let set = ["load=100", "duration=8s", "drain=8s", "fault=pause n2 at 2s for 2s"];
+        let [after_fault, after_writes] = ["convergence_time", "agreed_ms"].map(|word| value(model, &set, word));
+        assert!(after_fault >= after_writes, "{model}: {after_fault}, {after_writes}");
+    }
+}
+
+#[test]
 fn downtime_counts_an_outage_of_the_writes_alone() {
     // The tail answers reads until the master replaces the head, after its timeout of 1 s.
     let set = ["fault=pause head at 5s for 2s", "timeout=100ms", "retries=0", "duration=10s"];

@@ -14,6 +14,7 @@ mod latency;
 pub mod maelstrom;
 pub mod messaging;
 pub mod on_request;
+mod outages;
 mod past_faults;
 mod phases;
 pub mod replicas;
@@ -32,10 +33,10 @@ use sim_core::records::Record;
 use sim_core::{Entry, Time};
 
 pub use availability::leadership::{elections_won, leaderless, leads};
-pub(crate) use availability::recovery::downtime;
-pub use availability::recovery::resolution;
 pub use custom::{add, all, is_extended};
 pub use descriptor::{MetricDescriptor, Metrics};
+pub(crate) use outages::downtime;
+pub use outages::resolution;
 
 use declaration::{Kind, Quantity, Scope, Unended, Unit};
 use descriptor::{Better, Declared};

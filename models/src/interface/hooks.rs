@@ -2,7 +2,7 @@
 
 use std::ops::ControlFlow;
 
-use sim_core::{ConfigError, NetworkConfig, Node, Time, Violation, World};
+use sim_core::{ConfigError, NetworkConfig, Node, Peer, Time, Violation, World};
 
 use super::capabilities::{Capabilities, Probes, StartUpWait};
 use super::runnable::Runnable;
@@ -21,6 +21,8 @@ pub struct ModelHooks<M: Model> {
     pub node_count: Option<NodeCount>,
     /// For a model that replicates one log, which gives it the quantities `lag` and `convergence_time`.
     pub position: Option<Position<M>>,
+    /// For a model with `Model::replicas`, which gives it the metric `replica_convergence_ms`.
+    pub writes: Option<Writes<M>>,
     /// An event loop for the builds that have none for each model. The function must not be generic.
     pub fast_loop: Option<Loop<M>>,
     /// False if the engine takes so little of a run's time that the model needs no event loop of its own.
@@ -36,6 +38,12 @@ pub type Loop<M> =
 /// Returns how far a node's log reaches, or `None` if the node is no replica.
 pub type Position<M> = fn(&<M as Model>::Node) -> Option<u64>;
 
+/// Remembers the writes that the live nodes have, and returns the test for a later moment.
+pub type Writes<M> = fn(&[(Peer, &<M as Model>::Node)]) -> HaveSpread<<M as Model>::Node>;
+
+/// Returns whether every replica is up and has some earlier writes, or what replaced them.
+pub type HaveSpread<N> = Box<dyn Fn(&[(Peer, &N)]) -> bool>;
+
 type Timer<M> = <<M as Model>::Node as Node>::Timer;
 
 impl<M: Model> ModelHooks<M> {
@@ -46,6 +54,7 @@ impl<M: Model> ModelHooks<M> {
         check_network: |_, _| Ok(()),
         node_count: None,
         position: None,
+        writes: None,
         fast_loop: None,
         has_typed_loop: true,
         runnable: |model| model,

@@ -1,7 +1,7 @@
 //! The errors for names that stand for no metric. A suggestion keeps every word of the name, so it keeps the quantity.
 
 use checks::metric::on_request::{
-    CATCH_UP, LAG_TIME, MARK_PREFIX, Phase, REPLICA_LAG, Selection, is_staleness,
+    CATCH_UP, LAG_TIME, MARK_PREFIX, Phase, REPLICA_CONVERGENCE, REPLICA_LAG, Selection, is_staleness,
 };
 use checks::metric::{self, is_per_client};
 use indexmap::IndexSet;
@@ -79,7 +79,7 @@ impl MetricWords {
             None => {
                 name.starts_with(MARK_PREFIX)
                     || is_staleness(name)
-                    || ["duplicates", REPLICA_LAG, CATCH_UP].contains(&name)
+                    || ["duplicates", REPLICA_LAG, CATCH_UP, REPLICA_CONVERGENCE].contains(&name)
             }
         };
         self.seen.is_empty() || is_seen(name) || is_requested

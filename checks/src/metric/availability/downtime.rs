@@ -88,7 +88,8 @@ impl<'r> Timeline<'r> {
 
     /// Returns the longest outage across all operations.
     pub(crate) fn overall_downtime(&self) -> Option<Downtime> {
-        *self.overall.get_or_init(|| self.sweep_classes(1, |_| Some(0)).map(Sweep::finish).next())
+        let entries = self.record.history.entries.iter();
+        *self.overall.get_or_init(|| self.sweep_classes(entries, |_| Some(0)).map(Sweep::finish).next())
     }
 
     /// Returns the longest outage of any single client, with its reads and updates counted separately.
@@ -102,7 +103,7 @@ impl<'r> Timeline<'r> {
             let client = entry.process.checked_rem(clients as u32)? as usize;
             Some(2 * client + usize::from(entry.operation.call.is_read_only()))
         };
-        self.sweep_classes(2 * clients, class).map(Sweep::finish).reduce(Downtime::longer)
+        self.sweep_classes(entries.iter(), class).map(Sweep::finish).reduce(Downtime::longer)
     }
 
     /// Returns the longest outage of writes. Outages are measured separately for each service method, because each
@@ -111,15 +112,8 @@ impl<'r> Timeline<'r> {
         if self.is_one_method() {
             return self.overall_downtime();
         }
-        let mut methods: BTreeMap<u32, usize> = BTreeMap::new();
-        let class = |entry: &Entry| match entry.operation.call {
-            Call::Invoke { method, .. } => {
-                let next = methods.len() + 1;
-                Some(*methods.entry(method).or_insert(next))
-            }
-            ref call => (!call.is_read_only()).then_some(0),
-        };
-        let mut sweeps: Vec<Sweep<'_>> = self.sweep_classes(1, class).collect();
+        let writes = self.record.history.entries.iter().filter(|entry| !entry.operation.call.is_read_only());
+        let mut sweeps: Vec<Sweep<'_>> = self.sweep_kinds(writes).collect();
         // A method that never works beside others that do has no outage.
         if sweeps.iter().any(Sweep::has_success) {
             sweeps.retain(Sweep::has_success);
@@ -129,15 +123,19 @@ impl<'r> Timeline<'r> {
 
     /// Returns the longest outage of the reads, of the updates, or of the calls of one method, among `entries`.
     pub(crate) fn downtime_by_kind(&self, entries: &[&Entry]) -> Option<Downtime> {
-        let mut sweeps = BTreeMap::new();
-        for entry in entries {
-            let kind = match entry.operation.call {
-                Call::Invoke { method, .. } => (Some(method), false),
-                ref call => (None, call.is_read_only()),
-            };
-            sweeps.entry(kind).or_insert_with(|| Sweep::new(self)).invoke(entry);
-        }
-        sweeps.into_values().map(Sweep::finish).reduce(Downtime::longer)
+        self.sweep_kinds(entries.iter().copied()).map(Sweep::finish).reduce(Downtime::longer)
+    }
+
+    /// Scans the updates, the reads and the calls of each method separately.
+    fn sweep_kinds<'e>(&self, entries: impl Iterator<Item = &'e Entry>) -> impl Iterator<Item = Sweep<'_>> {
+        let mut methods: BTreeMap<u32, usize> = BTreeMap::new();
+        self.sweep_classes(entries, move |entry| match entry.operation.call {
+            Call::Invoke { method, .. } => {
+                let next = methods.len() + 2;
+                Some(*methods.entry(method).or_insert(next))
+            }
+            ref call => Some(usize::from(call.is_read_only())),
+        })
     }
 
     /// Returns true if all operations call the same method of a service. One sweep then serves every kind of downtime.
@@ -153,13 +151,13 @@ impl<'r> Timeline<'r> {
     }
 
     /// Scans for the longest outage separately in each class of operations that occurs in the run.
-    fn sweep_classes(
+    fn sweep_classes<'e>(
         &self,
-        classes: usize,
+        entries: impl Iterator<Item = &'e Entry>,
         mut class: impl FnMut(&Entry) -> Option<usize>,
     ) -> impl Iterator<Item = Sweep<'_>> {
-        let mut sweeps: Vec<Sweep<'_>> = Vec::with_capacity(classes);
-        for entry in &self.record.history.entries {
+        let mut sweeps: Vec<Sweep<'_>> = Vec::new();
+        for entry in entries {
             let Some(class) = class(entry) else { continue };
             if sweeps.len() <= class {
                 sweeps.resize_with(class + 1, || Sweep::new(self));

@@ -12,7 +12,6 @@ use crate::metric::availability::sustained::{self, Recovery};
 use crate::metric::declaration::{Kind, Quantity, Unended, Unit};
 use crate::metric::descriptor::Declared;
 use crate::metric::latency::CLIENTS_MAX;
-use crate::metric::on_request::{self, Figure, Selection};
 use crate::metric::spans::Spans;
 use crate::metric::unfinished::Measured;
 
@@ -58,7 +57,7 @@ type MeasureOutage = fn(&Record, &Timeline<'_>) -> Option<Downtime>;
 
 /// For each outage metric: its name, the name of its resolution (error bound) metric, and the function that measures
 /// it.
-const OUTAGES: [(&str, &str, MeasureOutage); 3] = [
+pub(crate) const OUTAGES: [(&str, &str, MeasureOutage); 3] = [
     ("outage_ms_longest", "outage_resolution_ms", |_, timeline| timeline.overall_downtime()),
     ("outage_client_ms_longest", "outage_client_resolution_ms", |record, timeline| {
         (record.clients.len() <= CLIENTS_MAX).then(|| timeline.client_downtime())?
@@ -69,28 +68,6 @@ const OUTAGES: [(&str, &str, MeasureOutage); 3] = [
         (found.length > SimDuration::ZERO || record.history.entries.iter().any(Entry::is_ok)).then_some(found)
     }),
 ];
-
-/// Resolutions below this many milliseconds are not reported to the user.
-const NOTABLE_RESOLUTION_MS: f64 = 100.0;
-
-/// Returns the name and value of an outage metric's resolution (error bound), if requests were so sparse that the error
-/// matters.
-#[must_use]
-pub fn resolution(metric: &str, value_of: impl Fn(&str) -> Option<f64>) -> Option<(&'static str, f64)> {
-    let name = match Selection::parse(metric) {
-        Some(Selection { figure: Figure::Downtime, .. }) => on_request::DOWNTIME_RESOLUTION,
-        _ => OUTAGES.iter().find(|(outage, ..)| *outage == metric)?.1,
-    };
-    value_of(name).filter(|ms| *ms >= NOTABLE_RESOLUTION_MS).map(|ms| (name, ms))
-}
-
-/// Returns the outage that `metric` measures, or `None` if it is not an outage metric.
-pub(crate) fn downtime(record: &Record, phases: &Phases, metric: &str) -> Option<Downtime> {
-    let Some((.., measure)) = OUTAGES.iter().find(|(outage, ..)| *outage == metric) else {
-        return on_request::downtime(metric, record, phases);
-    };
-    measure(record, &Timeline::new(record, phases.stop_at, InFlight::of(record)))
-}
 
 pub(crate) fn measure(record: &Record, phases: &Phases, in_flight: InFlight, measured: &mut Measured) {
     let timeline = Timeline::new(record, phases.stop_at, in_flight);

@@ -20,7 +20,7 @@ use super::descriptor::{self, Declared};
 use super::replicas::staleness;
 use super::unfinished::Measured;
 use super::{MetricDescriptor, Metrics, Phases, family};
-pub use replicas::{CATCH_UP, LAG_PEAKS, REPLICA_LAG};
+pub use replicas::{CATCH_UP, CAUGHT_UP, LAG_PEAKS, REPLICA_CONVERGENCE, REPLICA_LAG};
 pub use selection::{Figure, Phase, Selection, Statistic, is_kind_or_client};
 pub(crate) use values::downtime;
 
@@ -70,6 +70,10 @@ const DECLARED: &[Declared] = &[
     Quantity::new(Kind::Convergence, Unit::Milliseconds(Unended::AtAge)).less(
         CATCH_UP,
         "time from the end of the last fault, or else the last write, until all replicas had the log up to then",
+    ),
+    Quantity::new(Kind::Convergence, Unit::Milliseconds(Unended::AtAge)).less(
+        REPLICA_CONVERGENCE,
+        "time from the end of the last fault, or from the last write if that is longer, until all replicas had the writes up to then",
     ),
 ];
 
@@ -124,7 +128,7 @@ pub fn measure(name: &str, record: &Record, phases: &Phases, load: &Range<Time>,
                 .or_else(|| logs::repeated(record)),
             "lag_max" => of_groups(metrics, "lag_<group>_max").reduce(f64::max),
             "lag_mean" => of_groups(metrics, "lag_<group>_mean").reduce(f64::max),
-            FALSE_POSITIVES => Some(metrics.get("mistakes").copied().unwrap_or(0.0)),
+            FALSE_POSITIVES => metrics.get("mistakes").copied(),
             LAG_TIME => {
                 let upper = of_groups(upper_bounds, QUEUE_AGE).reduce(f64::max);
                 let value = of_groups(metrics, QUEUE_AGE).reduce(f64::max);

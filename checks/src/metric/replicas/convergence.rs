@@ -40,15 +40,20 @@ struct KeyState<'r> {
 }
 
 pub(crate) fn measure(record: &Record, measured: &mut Measured) {
-    let differing =
-        record.measures.get("replicas_unsettled").and_then(|all| all.last().filter(|last| last.value > 0));
-    if let Some(from) = agreement::agreed_from(record) {
-        measured.put("agreed_ms", from.since(agreement::quiet_from(record)).as_ms_f64(), true);
-    } else if let Some(last) = differing {
-        let open = vec![last.at.since(agreement::quiet_from(record))];
-        Spans { ended: Vec::new(), open }.put_max("agreed_ms", measured);
+    if let Some(time) = agreement_time(record) {
+        time.put_max("agreed_ms", measured);
     }
     measure_reads(record, measured);
+}
+
+/// Returns the time from the last write and fault until all replicas stayed identical, if the run sampled any data.
+pub(crate) fn agreement_time(record: &Record) -> Option<Spans> {
+    let last = record.measures.get("replicas_unsettled")?.last()?;
+    let agreed = agreement::agreed_from(record);
+    let until = agreed.or((last.value > 0).then_some(last.at))?;
+    let mut time = Spans::default();
+    time.add(until.since(agreement::quiet_from(record)), agreed.is_some());
+    Some(time)
 }
 
 fn measure_reads(record: &Record, measured: &mut Measured) {

@@ -6,15 +6,17 @@ use sim_core::env::fingerprint::content_hash;
 use sim_core::types::number::counted;
 use sim_core::{Peer, Value};
 
+use super::lattice::Lattice;
 use super::node::CrdtNode;
 use super::state::{Objects, State};
 use crate::interface::facts::Digest;
+use crate::interface::hooks::HaveSpread;
 use crate::interface::{Contents, ReplicaState, Replicas};
 
 /// Compares the states of the running nodes, and reports which keys have converged and which nodes lag.
 pub(super) fn compare(nodes: &[(Peer, &CrdtNode)]) -> Replicas {
     let mut found = Replicas::default();
-    let all_up = nodes.first().is_some_and(|(_, node)| nodes.len() == node.nodes() as usize);
+    let all_up = are_all_up(nodes);
     found.states = nodes.iter().map(|(peer, _)| (*peer, ReplicaState::default())).collect();
     let keys: BTreeSet<_> = nodes.iter().flat_map(|(_, node)| node.objects().states.keys()).collect();
     for key in keys {
@@ -35,6 +37,21 @@ pub(super) fn compare(nodes: &[(Peer, &CrdtNode)]) -> Replicas {
         }
     }
     found
+}
+
+/// See `ModelHooks::writes`. A replica has the writes if joining them changes nothing.
+pub(super) fn writes(nodes: &[(Peer, &CrdtNode)]) -> HaveSpread<CrdtNode> {
+    let mut earlier = Objects::default();
+    for (_, node) in nodes {
+        earlier.join(node.objects());
+    }
+    Box::new(move |nodes| {
+        are_all_up(nodes) && nodes.iter().all(|(_, node)| !node.objects().clone().join(&earlier))
+    })
+}
+
+fn are_all_up(nodes: &[(Peer, &CrdtNode)]) -> bool {
+    nodes.first().is_some_and(|(_, node)| nodes.len() == node.nodes() as usize)
 }
 
 /// Returns the values that the replicas will converge to: the join of their states for each key.

@@ -56,7 +56,7 @@ impl Model for Crdt {
             (CommonQuantity::StaleReads, "stale_share"),
             (CommonQuantity::LostWrites, "lost_writes"),
             (CommonQuantity::Lag, "stale_ms_max"),
-            (CommonQuantity::ConvergenceTime, "agreed_ms"),
+            (CommonQuantity::ConvergenceTime, "replica_convergence_ms"),
         ]
     }
 
@@ -79,7 +79,7 @@ impl Model for Crdt {
         ],
         messages: <CrdtNode as Node>::MESSAGE_KINDS,
     });
-    const HOOKS: ModelHooks<Self> = built_in_hooks!(Crdt);
+    const HOOKS: ModelHooks<Self> = ModelHooks { writes: Some(convergence::writes), ..built_in_hooks!(Crdt) };
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)

@@ -20,7 +20,7 @@ use super::capabilities::probes_of;
 use super::progress::{Observed, Scope};
 use super::{Cluster, IS_RELEASE_BUILD, Model, NodeState, StateView};
 pub use convergence::Convergence;
-pub use sample::{ClusterSample, FinalState, SampleKind};
+pub use sample::{ClusterSample, EarlierWrites, FinalState, SampleKind};
 pub use setup::Setup;
 pub use typed::TypedRun;
 pub use watch::{StopTrigger, Watch};
@@ -34,7 +34,7 @@ pub trait Runnable {
     /// See [`Model::invariants`].
     fn erased_invariants(&self, cluster: &Cluster) -> Box<dyn DynObserver<AnyNode>>;
     /// Collects the state that `kind` requests from all nodes that are up.
-    fn sample(&self, states: States<'_, AnyNode>, at: Time, kind: SampleKind) -> ClusterSample;
+    fn sample(&self, states: States<'_, AnyNode>, at: Time, kind: SampleKind<'_>) -> ClusterSample;
     /// Returns the result of the model's `ProgressProbe`.
     fn progress(&self, states: States<'_, AnyNode>, scope: &Scope<'_>) -> Option<Observed>;
     /// Computes the values that the model derives from the end of a run.
@@ -58,7 +58,7 @@ pub trait Simulation {
     /// Returns whether every node's process is up.
     fn all_nodes_up(&self) -> bool;
     /// Collects the state that `kind` requests from all nodes that are up.
-    fn sample(&self, kind: SampleKind) -> ClusterSample;
+    fn sample(&self, kind: SampleKind<'_>) -> ClusterSample;
     /// Returns the result of the model's `ProgressProbe`.
     fn progress(&self, scope: &Scope<'_>) -> Option<Observed>;
     /// Returns the record so far. It has the faults and the changes of processes, but no totals yet.
@@ -92,7 +92,7 @@ impl<M: Model> Runnable for M {
         Box::new(TypedObserver::<M::Node, _>::new(self.invariants(cluster)))
     }
 
-    fn sample(&self, states: States<'_, AnyNode>, at: Time, kind: SampleKind) -> ClusterSample {
+    fn sample(&self, states: States<'_, AnyNode>, at: Time, kind: SampleKind<'_>) -> ClusterSample {
         ClusterSample::of(self, states.typed(AnyNode::get), at, kind)
     }
 

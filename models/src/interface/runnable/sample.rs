@@ -1,11 +1,14 @@
 //! Samples of the nodes' state, during a run and at its end.
 
+use std::any::Any;
+
 use sim_core::records::Unready;
 use sim_core::records::audit::Fact;
 use sim_core::{Peer, SimDuration, States, Time};
 
 use crate::interface::capabilities::{Probes, probes_of};
 use crate::interface::deadlock::Deadlocks;
+use crate::interface::hooks::HaveSpread;
 use crate::interface::surviving_writes::SurvivingWrites;
 use crate::interface::{Contents, Model, Replicas};
 
@@ -22,11 +25,18 @@ pub struct ClusterSample {
     pub deadlocks: Deadlocks,
     /// See `ModelHooks::position`.
     pub positions: Vec<(Peer, Option<u64>)>,
+    /// See `ModelHooks::writes`.
+    pub writes: Option<EarlierWrites>,
+    /// Whether every replica has the writes of `SampleKind::Spread`.
+    pub have_spread: bool,
 }
 
+/// The writes that the replicas had at one moment: the [`HaveSpread`] of the model's node type.
+pub struct EarlierWrites(Box<dyn Any>);
+
 /// Selects which part of [`ClusterSample`] to sample.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum SampleKind {
+#[derive(Clone, Copy)]
+pub enum SampleKind<'w> {
     /// Only `replicas`.
     Replicas,
     /// Only `held`.
@@ -35,6 +45,10 @@ pub enum SampleKind {
     Deadlocks,
     /// Only `positions`.
     Positions,
+    /// Only `writes`.
+    Writes,
+    /// Only `have_spread`.
+    Spread(&'w EarlierWrites),
     /// The parts that the end of a run needs.
     Final,
 }
@@ -65,34 +79,43 @@ impl ClusterSample {
         model: &M,
         states: States<'_, M::Node>,
         at: Time,
-        kind: SampleKind,
+        kind: SampleKind<'_>,
     ) -> ClusterSample {
         let mut nodes: Vec<(Peer, &M::Node)> = Vec::with_capacity(states.len());
         nodes.extend(states.live());
-        if kind == SampleKind::Deadlocks {
-            let found = probes_of(model).deadlocks.map(|probe| probe.deadlocks(&mut nodes.into_iter()));
-            return ClusterSample { deadlocks: found.unwrap_or_default(), ..ClusterSample::default() };
+        let (mut sample, all_up) = (ClusterSample::default(), nodes.len() == states.len());
+        match kind {
+            SampleKind::Deadlocks => {
+                let found = probes_of(model).deadlocks.map(|probe| probe.deadlocks(&mut nodes.into_iter()));
+                sample.deadlocks = found.unwrap_or_default();
+            }
+            SampleKind::Positions => {
+                let position = |node| M::HOOKS.position.and_then(|of| of(node));
+                sample.positions = nodes.iter().map(|(peer, node)| (*peer, position(node))).collect();
+            }
+            SampleKind::Writes => {
+                sample.writes = const { M::HOOKS.writes }.map(|of| EarlierWrites(Box::new(of(&nodes))));
+            }
+            SampleKind::Spread(EarlierWrites(earlier)) => {
+                sample.have_spread = const { M::HOOKS.writes.is_some() }
+                    && earlier.downcast_ref::<HaveSpread<M::Node>>().is_some_and(|test| test(&nodes));
+            }
+            SampleKind::Replicas | SampleKind::Held | SampleKind::Final => {
+                if M::REPLICATED && !matches!(kind, SampleKind::Held) {
+                    sample.replicas = M::replicas(&nodes, at);
+                }
+                // Skip the stored objects if a replica is down, because its contents are unknown. Also skip them if the
+                // replicas agree, because `replicas` then has the full state.
+                let is_unsettled = sample.replicas.as_ref().is_none_or(|found| found.unsettled > 0);
+                if !matches!(kind, SampleKind::Replicas) && (!M::REPLICATED || all_up && is_unsettled) {
+                    sample.held = M::held(nodes.iter().copied());
+                }
+                if matches!(kind, SampleKind::Final) && all_up {
+                    sample.backlog = M::backlog(nodes.iter().copied());
+                }
+            }
         }
-        if kind == SampleKind::Positions {
-            let position = M::HOOKS.position;
-            let positions =
-                nodes.iter().map(|(peer, node)| (*peer, position.and_then(|of| of(node)))).collect();
-            return ClusterSample { positions, ..ClusterSample::default() };
-        }
-        let all_up = nodes.len() == states.len();
-        let replicas = if M::REPLICATED && kind != SampleKind::Held { M::replicas(&nodes, at) } else { None };
-        // Skip the stored objects if a replica is down, because its contents are unknown. Also skip them if the replicas
-        // agree, because `replicas` then has the full state.
-        let is_unsettled = replicas.as_ref().is_none_or(|found| found.unsettled > 0);
-        let needs_held = kind != SampleKind::Replicas && (!M::REPLICATED || all_up && is_unsettled);
-        ClusterSample {
-            replicas,
-            held: needs_held.then(|| M::held(nodes.iter().copied())).flatten(),
-            backlog: (kind == SampleKind::Final && all_up)
-                .then(|| M::backlog(nodes.iter().copied()))
-                .flatten(),
-            ..ClusterSample::default()
-        }
+        sample
     }
 }
 

@@ -89,7 +89,7 @@ impl<M: Model> Simulation for Typed<'_, '_, M> {
         self.world.states().live().count() == self.world.states().len()
     }
 
-    fn sample(&self, kind: SampleKind) -> ClusterSample {
+    fn sample(&self, kind: SampleKind<'_>) -> ClusterSample {
         ClusterSample::of(self.model, self.world.states(), self.world.now(), kind)
     }
 

@@ -180,7 +180,7 @@ impl Model for PartitionedLog {
             (CommonQuantity::LostWrites, "lost_writes"),
             (CommonQuantity::Duplicates, "duplicates"),
             (CommonQuantity::Lag, "lag_max"),
-            (CommonQuantity::ConvergenceTime, "agreed_ms"),
+            (CommonQuantity::ConvergenceTime, "replica_convergence_ms"),
         ];
         match (&self.projection, &self.cleanup) {
             (Some(_), _) => &[
@@ -226,6 +226,7 @@ impl Model for PartitionedLog {
     const HOOKS: ModelHooks<Self> = ModelHooks {
         node_count: Some(NodeCount::BROKERS),
         capabilities: Self::capabilities,
+        writes: Some(|nodes| view::convergence::writes(nodes, |member| member)),
         ..built_in_hooks!(PartitionedLog)
     };
 
@@ -288,7 +289,7 @@ impl Model for PartitionedLog {
         // With a projection, clients write objects while brokers store partitions, so comparing replicas would be
         // meaningless.
         let has_projection = nodes.iter().any(|(_, node)| matches!(node, Member::View(_)));
-        (!has_projection).then(|| view::compare(nodes))
+        (!has_projection).then(|| view::convergence::compare(nodes))
     }
 
     fn backlog<'n>(nodes: impl Iterator<Item = (Peer, &'n Member)>) -> Option<Vec<(Peer, i64)>> {

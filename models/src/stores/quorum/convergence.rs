@@ -10,6 +10,7 @@ use sim_core::{Peer, Value};
 use super::Epoch;
 use super::node::QuorumNode;
 use super::versions::{Cell, Object, Versions};
+use crate::interface::hooks::HaveSpread;
 use crate::interface::{Contents, ReplicaState, Replicas};
 
 /// The versions of a key that one node stores.
@@ -54,13 +55,34 @@ pub(super) fn compare(nodes: &[(Peer, &QuorumNode)]) -> Replicas {
     found
 }
 
+/// See `ModelHooks::writes`.
+pub(super) fn writes(nodes: &[(Peer, &QuorumNode)]) -> HaveSpread<QuorumNode> {
+    let earlier = merged_cells(nodes);
+    Box::new(move |nodes| {
+        let Some((_, first)) = nodes.first() else { return false };
+        let shared = first.shared();
+        let (ring, rule) = (shared.rings(latest_epoch(nodes)).0, shared.quorum.versions);
+        earlier.iter().all(|(object, cell)| {
+            shared.replicas_on(ring, *object).iter().all(|home| {
+                let held = position(nodes, *home).and_then(|index| nodes[index].1.held(*object));
+                held.is_some_and(|held| cell.0.iter().all(|version| held.cell.covers(version, rule)))
+            })
+        })
+    })
+}
+
 /// Returns the values that the replicas will converge to.
 pub(super) fn converged_values(nodes: &[(Peer, &QuorumNode)]) -> Contents {
-    let Some((_, first)) = nodes.first() else { return Contents::new() };
+    merged_cells(nodes).iter().map(|(object, cell)| (*object, values(cell))).collect()
+}
+
+/// Returns the merged copies of each key.
+fn merged_cells(nodes: &[(Peer, &QuorumNode)]) -> Vec<(Object, Cell)> {
+    let Some((_, first)) = nodes.first() else { return Vec::new() };
     let rule = first.shared().quorum.versions;
     let cells = stored_cells(nodes);
     let keys = cells.chunk_by(|a, b| a.object == b.object);
-    keys.map(|copies| (copies[0].object, values(&merged(copies, rule)))).collect()
+    keys.map(|copies| (copies[0].object, merged(copies, rule).into_owned())).collect()
 }
 
 /// Returns the index of `node` among the live nodes. That is its number, unless an earlier node is down.

@@ -83,12 +83,13 @@ impl Model for Quorum {
         "a key-value store with N replicas, R of which answer a read and W a write (Dynamo, SOSP'07)";
 
     fn quantities(&self) -> &'static [(CommonQuantity, &'static str)] {
-        &[
+        const ALL: &[(CommonQuantity, &str)] = &[
             (CommonQuantity::StaleReads, "stale_share"),
             (CommonQuantity::LostWrites, "lost_writes"),
-            (CommonQuantity::ConvergenceTime, "agreed_ms"),
+            (CommonQuantity::ConvergenceTime, "replica_convergence_ms"),
             (CommonQuantity::DetectionTime, "first_suspicion_ms"),
-        ]
+        ];
+        if self.liveness.is_some() { ALL } else { &ALL[..3] }
     }
 
     const WORDS: Option<Vocabulary> = Some(Vocabulary {
@@ -120,7 +121,7 @@ impl Model for Quorum {
 
     const LEVELS: bool = true;
     const REPLICATED: bool = true;
-    const HOOKS: ModelHooks<Self> = built_in_hooks!(Quorum);
+    const HOOKS: ModelHooks<Self> = ModelHooks { writes: Some(convergence::writes), ..built_in_hooks!(Quorum) };
 
     const SETTINGS: &'static [CommonSetting] = &[
         CommonSetting::Replicas("n"),

@@ -4,8 +4,10 @@
 //!
 //! Sampling happens between events and does not affect the run. It is slow, so replicas are compared only at the end
 //! unless a check needs more. Later writes can hide a lost write, so a run with faults also samples the stored objects
-//! a few times. `progress` takes the samples of the liveness checks, `lag` those of the logs, and `early_end` those that can end a run.
+//! a few times. `progress` takes the samples of the liveness checks, `lag` those of the logs, `catch_up` those after
+//! a fault, and `early_end` those that can end a run.
 
+mod catch_up;
 mod conditions;
 pub mod early_end;
 mod lag;
@@ -14,13 +16,16 @@ mod progress;
 use std::ops::ControlFlow;
 
 use checks::consistency::workloads::backlog;
-use models::interface::runnable::{ClusterSample, Convergence, SampleKind, Simulation};
+use checks::metric::on_request::REPLICA_CONVERGENCE;
+use models::interface::Replicas;
+use models::interface::runnable::{Convergence, SampleKind, Simulation};
 use sim_core::records::Record;
 use sim_core::{Peer, SimDuration, Time};
 
 use crate::format::schema::metrics::AGREEMENT;
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::runner::deadlocks::DeadlockWatch;
+use catch_up::CatchUpWatch;
 use early_end::EarlyEnd;
 use lag::LagWatch;
 use progress::ProgressWatch;
@@ -54,6 +59,7 @@ pub struct ReplicaSampler {
     deadlocks: DeadlockWatch,
     progress: Option<ProgressWatch>,
     lag: Option<LagWatch>,
+    catch_up: Option<CatchUpWatch>,
     pub(super) early_end: Option<EarlyEnd>,
 }
 
@@ -61,7 +67,8 @@ impl ReplicaSampler {
     /// Creates the sampler for a scenario. It compares replicas only at the end, unless the scenario has a `ReplicasConverge`
     /// check or asks for the time until they agree.
     pub(crate) fn of(scenario: &Scenario, end: Time) -> ReplicaSampler {
-        let checks_agreement =
+        let times_catch_up = scenario.requested_metrics().any(|name| name == REPLICA_CONVERGENCE);
+        let checks_agreement = times_catch_up ||
             scenario.all_checks().any(|check| matches!(check, CheckSpec::ReplicasConverge(_)))
                 || scenario.requested_metrics().any(|name| name == AGREEMENT);
         let often = checks_agreement && scenario.model.get().constants().replicated;
@@ -71,6 +78,7 @@ impl ReplicaSampler {
             deadlocks: DeadlockWatch::of(scenario),
             progress: ProgressWatch::of(scenario),
             lag: LagWatch::of(scenario, end),
+            catch_up: times_catch_up.then(CatchUpWatch::default),
             ..ReplicaSampler::only_at(end)
         }
     }
@@ -106,13 +114,13 @@ impl ReplicaSampler {
             }
             self.deadlocks.observe(next, next == end, || world.sample(SampleKind::Deadlocks).deadlocks);
             if next == end {
-                self.finish(world.now(), world.all_nodes_up(), world.sample(SampleKind::Final));
+                self.finish(world);
                 return ControlFlow::Break(());
             }
             if next == comparison {
                 self.compared_at = next;
                 if let Some(found) = world.sample(SampleKind::Replicas).replicas {
-                    self.convergence.compare(next, world.all_nodes_up(), found);
+                    self.compare(world, found);
                 }
             }
             if self.loss_times.pop_if(|at| *at == next).is_some()
@@ -130,7 +138,8 @@ impl ReplicaSampler {
     }
 
     /// Stores the final sample, taken at the end of the run.
-    fn finish(&mut self, at: Time, all_up: bool, holdings: ClusterSample) {
+    fn finish(&mut self, world: &dyn Simulation) {
+        let (at, all_up, holdings) = (world.now(), world.all_nodes_up(), world.sample(SampleKind::Final));
         self.backlog = holdings.backlog;
         if let Some(held) = holdings.held {
             self.convergence.add_contents(at, held);
@@ -140,8 +149,15 @@ impl ReplicaSampler {
             if all_up && found.unsettled == 0 {
                 self.convergence.add_contents(at, found.agreed.clone());
             }
-            self.convergence.compare(at, all_up, found);
+            self.compare(world, found);
         }
+    }
+
+    fn compare(&mut self, world: &dyn Simulation, found: Replicas) {
+        if let Some(catch_up) = &mut self.catch_up {
+            catch_up.observe(world, found.unsettled == 0);
+        }
+        self.convergence.compare(world.now(), world.all_nodes_up(), found);
     }
 
     /// Writes the sampled results into the record.
@@ -152,6 +168,9 @@ impl ReplicaSampler {
         }
         if let Some(lag) = self.lag {
             lag.write_to(record);
+        }
+        if let Some(catch_up) = self.catch_up {
+            catch_up.write_to(record);
         }
         if let Some(jobs) = self.backlog {
             backlog::store(record, jobs);

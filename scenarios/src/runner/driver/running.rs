@@ -213,7 +213,7 @@ impl Simulation for Erased<'_> {
         self.world.states().live().count() == self.world.states().len()
     }
 
-    fn sample(&self, kind: SampleKind) -> ClusterSample {
+    fn sample(&self, kind: SampleKind<'_>) -> ClusterSample {
         self.model.sample(self.world.states(), self.world.now(), kind)
     }
 

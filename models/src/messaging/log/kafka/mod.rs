@@ -110,6 +110,7 @@ impl Model for Kafka {
     const HOOKS: ModelHooks<Self> = ModelHooks {
         node_count: Some(NodeCount::BROKERS),
         capabilities: Self::capabilities,
+        writes: Some(|nodes| super::view::convergence::writes(nodes, |node| &node.0)),
         ..built_in_hooks!(Kafka)
     };
 

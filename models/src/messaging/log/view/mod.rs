@@ -1,8 +1,9 @@
-//! Text and JSON views of the partitioned log's nodes, and the check that all replicas have converged.
+//! Text and JSON views of the partitioned log's nodes.
+
+pub(super) mod convergence;
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
-use std::sync::Arc;
 
 use serde_json::{Value as Json, json};
 use sim_core::observers::recording::StateSnapshot;
@@ -18,7 +19,7 @@ use super::groups::coordinator::Group;
 use super::metadata::{Metadata, Partition};
 use super::replica::Log;
 use super::storage::RecoveredReplica;
-use crate::interface::{DiskView, ReplicaState, Replicas};
+use crate::interface::DiskView;
 use crate::kit::wal::peek;
 
 fn name(peer: Option<Peer>) -> String {
@@ -227,55 +228,4 @@ pub(super) fn on_disk(disk: &Disk) -> DiskView {
     };
     let json: Vec<_> = ends.iter().map(|(number, end)| json!({ "partition": number, "end": end })).collect();
     DiskView { text, json: json!({ "replicas": json }) }
-}
-
-/// Returns whether two logs are equal, ignoring any prefix that either has removed or compacted. Replicas usually share
-/// batches, so it compares pointers first.
-fn are_equal<'l>(one: &'l Log, other: &'l Log) -> bool {
-    let starts = [one.start(), one.compacted(), other.start(), other.compacted()];
-    let whole = starts.into_iter().max().unwrap_or(0);
-    let rest = |log: &'l Log| log.entries().iter().skip_while(move |entry| entry.offset < whole);
-    let same = |(one, other): (&Entry, &Entry)| {
-        one.epoch == other.epoch && (Arc::ptr_eq(&one.batch, &other.batch) || one.batch == other.batch)
-    };
-    one.end() == other.end() && rest(one).zip(rest(other)).all(same)
-}
-
-/// Compares the replicas of each partition. Where all replicas agree, the result lists the partition number as a key
-/// and the log end offset as its value.
-pub(super) fn compare(nodes: &[(Peer, &Member)]) -> Replicas {
-    let brokers: Vec<(Peer, &Broker)> = nodes
-        .iter()
-        .filter_map(
-            |(peer, node)| if let Member::Broker(broker) = node { Some((*peer, broker)) } else { None },
-        )
-        .collect();
-    let mut found = Replicas::default();
-    let Some((_, first)) = brokers.first() else { return found };
-    let settings = &first.shared.settings;
-    found.states = brokers.iter().map(|(peer, _)| (*peer, ReplicaState { behind: 0, versions: 1 })).collect();
-    for number in 0..settings.all_partitions() {
-        let replicas = || {
-            brokers
-                .iter()
-                .enumerate()
-                .filter_map(|(at, (_, member))| Some((at, member.replicas.get(&number)?)))
-        };
-        let Some((_, newest)) =
-            replicas().max_by_key(|(_, member)| (member.log.last_epoch(), member.log.end()))
-        else {
-            continue;
-        };
-        let behind: Vec<usize> =
-            replicas().filter(|(_, member)| !are_equal(&member.log, &newest.log)).map(|(at, _)| at).collect();
-        behind.iter().for_each(|at| found.states[*at].1.behind += 1);
-        if behind.is_empty() && replicas().count() == settings.replication_factor as usize {
-            let end = i64::try_from(newest.log.end()).unwrap_or(i64::MAX);
-            let values = if end == 0 { Vec::new() } else { vec![Value::Int(end)] };
-            found.agreed.push((Some(Key(u64::from(number))), values));
-        } else {
-            found.unsettled += 1;
-        }
-    }
-    found
 }
