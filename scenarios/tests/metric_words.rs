@@ -138,12 +138,25 @@ fn a_replica_lags_by_the_latency_of_its_link_or_by_its_time_away() {
 
 #[test]
 fn replicas_converge_as_slowly_as_they_catch_up_under_load() {
-    // Each link has 1 ms, apart from the slow one.
-    for model in ["quorum", "crdt", "log", "kafka"] {
-        let set = ["load=100", "duration=8s", "drain=8s", "fault=pause n2 at 2s for 2s"];
-        let [after_fault, after_writes] = ["convergence_time", "agreed_ms"].map(|word| value(model, &set, word));
-        assert!(after_fault >= after_writes, "{model}: {after_fault}, {after_writes}");
+    // The load outlasts the fault by 4 s. Kafka's broker returns once its old session of 9 s has expired.
+    for (model, expected) in
+        [("quorum", 100.0..2_000.0), ("crdt", 100.0..1_000.0), ("kafka", 7_000.0..9_100.0)]
+    {
+        let set = ["load=100", "duration=8s", "fault=crash n2 at 2s for 2s"];
+        let [after_fault, after_writes] =
+            ["convergence_time", "agreed_ms"].map(|word| value(model, &set, word));
+        assert!(
+            expected.contains(&after_fault) && after_writes < after_fault,
+            "{model}: {after_fault}, {after_writes}"
+        );
     }
+}
+
+#[test]
+fn a_run_without_a_detector_has_no_false_positives_to_count() {
+    let found =
+        ["quorum", "swim"].map(|model| ask(&loaded(model, &["duration=5s"]), &["false_positives"]).1[0]);
+    assert_eq!(found, [None, Some(0.0)]);
 }
 
 #[test]

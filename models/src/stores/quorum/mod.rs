@@ -121,7 +121,8 @@ impl Model for Quorum {
 
     const LEVELS: bool = true;
     const REPLICATED: bool = true;
-    const HOOKS: ModelHooks<Self> = ModelHooks { writes: Some(convergence::writes), ..built_in_hooks!(Quorum) };
+    const HOOKS: ModelHooks<Self> =
+        ModelHooks { writes: Some(convergence::writes), ..built_in_hooks!(Quorum) };
 
     const SETTINGS: &'static [CommonSetting] = &[
         CommonSetting::Replicas("n"),

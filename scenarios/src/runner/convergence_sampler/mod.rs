@@ -68,9 +68,9 @@ impl ReplicaSampler {
     /// check or asks for the time until they agree.
     pub(crate) fn of(scenario: &Scenario, end: Time) -> ReplicaSampler {
         let times_catch_up = scenario.requested_metrics().any(|name| name == REPLICA_CONVERGENCE);
-        let checks_agreement = times_catch_up ||
-            scenario.all_checks().any(|check| matches!(check, CheckSpec::ReplicasConverge(_)))
-                || scenario.requested_metrics().any(|name| name == AGREEMENT);
+        let checks_agreement = times_catch_up
+            || scenario.all_checks().any(|check| matches!(check, CheckSpec::ReplicasConverge(_)))
+            || scenario.requested_metrics().any(|name| name == AGREEMENT);
         let often = checks_agreement && scenario.model.get().constants().replicated;
         ReplicaSampler {
             is_periodic: often,

@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use sim_core::{Key, Peer, Value};
 
+use crate::interface::hooks::HaveSpread;
+use crate::interface::{ReplicaState, Replicas};
 use crate::messaging::log::Member;
 use crate::messaging::log::batch::Entry;
 use crate::messaging::log::broker::Broker;
 use crate::messaging::log::replica::Log;
-use crate::interface::hooks::HaveSpread;
-use crate::interface::{ReplicaState, Replicas};
 
 /// Returns whether two logs are equal, ignoring any prefix that either has removed or compacted. Replicas usually share
 /// batches, so it compares pointers first.
@@ -39,9 +39,7 @@ pub(in crate::messaging::log) fn compare(nodes: &[(Peer, &Member)]) -> Replicas 
                 .enumerate()
                 .filter_map(|(at, (_, member))| Some((at, member.replicas.get(&number)?)))
         };
-        let Some((_, newest)) =
-            replicas().max_by_key(|(_, member)| reach(&member.log))
-        else {
+        let Some((_, newest)) = replicas().max_by_key(|(_, member)| reach(&member.log)) else {
             continue;
         };
         let behind: Vec<usize> =
@@ -59,7 +57,10 @@ pub(in crate::messaging::log) fn compare(nodes: &[(Peer, &Member)]) -> Replicas 
 }
 
 /// See `ModelHooks::writes`.
-pub(in crate::messaging::log) fn writes<N: 'static>(nodes: &[(Peer, &N)], member: fn(&N) -> &Member) -> HaveSpread<N> {
+pub(in crate::messaging::log) fn writes<N: 'static>(
+    nodes: &[(Peer, &N)],
+    member: fn(&N) -> &Member,
+) -> HaveSpread<N> {
     let mut earlier: BTreeMap<u32, (u64, u64)> = BTreeMap::new();
     for (number, replica) in brokers(nodes, member).iter().flat_map(|(_, broker)| &broker.replicas) {
         let furthest = earlier.entry(*number).or_default();

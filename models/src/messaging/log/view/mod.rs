@@ -7,17 +7,15 @@ use std::fmt::Write as _;
 
 use serde_json::{Value as Json, json};
 use sim_core::observers::recording::StateSnapshot;
-use sim_core::{Disk, Key, Peer, Value};
+use sim_core::{Disk, Peer};
 
 use super::Member;
-use super::batch::Entry;
 use super::broker::{Broker, Replica};
 use super::controller::Controller;
 use super::groups::config::ConsumerGroup;
 use super::groups::consumer::Consumer;
 use super::groups::coordinator::Group;
 use super::metadata::{Metadata, Partition};
-use super::replica::Log;
 use super::storage::RecoveredReplica;
 use crate::interface::DiskView;
 use crate::kit::wal::peek;
