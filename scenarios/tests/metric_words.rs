@@ -153,6 +153,14 @@ fn replicas_converge_as_slowly_as_they_catch_up_under_load() {
 }
 
 #[test]
+fn a_lock_counts_lost_writes_if_its_clients_write() {
+    assert_eq!(
+        value("lock/lease-election", &["clients[0].workload.operations=[(Write,1)]"], "lost_writes"),
+        0.0
+    );
+}
+
+#[test]
 fn a_run_without_a_detector_has_no_false_positives_to_count() {
     let found =
         ["quorum", "swim"].map(|model| ask(&loaded(model, &["duration=5s"]), &["false_positives"]).1[0]);
@@ -215,7 +223,7 @@ const MEASURED: &[(&str, &str)] = &[
     ("replication/split-brain-without-fencing", "clients stale_reads lost_writes lag convergence_time"),
     ("product/patroni", "clients lost_writes lag convergence_time"),
     ("product/sentinel", "clients lost_writes lag convergence_time"),
-    ("lock/lost-lease", "clients lost_writes"),
+    ("lock/lost-lease", "clients"),
     ("contention/backoff-full", ""),
     ("puzzle/commit-dirty-read", "clients"),
     ("log/retries-out-of-order", "clients lost_writes duplicates convergence_time"),

@@ -72,7 +72,7 @@ fn metric_table(outcome: &Outcome, requested: &[String], is_told: impl Fn(&str) 
     let lines: Vec<(String, String)> = shown
         .iter()
         .map(|(name, value)| ((*name).clone(), with_bound(**value, outcome.upper_bounds.get(*name))))
-        .chain(absent.map(|name| (name.clone(), "unknown: this run has nothing to measure".into())))
+        .chain(absent.map(|name| (name.clone(), "unknown: this run does not measure it".into())))
         .collect();
     let left = phrases::omitted_note(overall.len() - shown.len(), zero.len(), clients.len());
     format!("\nmetrics\n{}{left}", table::pairs(2, &lines))
