@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use sim_core::{ConfigError, NetworkConfig, Node, Peer, Time, Violation, World};
 
 use super::capabilities::{Capabilities, Probes, StartUpWait};
-use super::runnable::Runnable;
+use super::runnable::{HaveSpread, Runnable};
 use super::{Model, NodeCount};
 
 /// The value of `Model::HOOKS`. A model names the hooks that it has, and takes the others from [`ModelHooks::NONE`].
@@ -40,9 +40,6 @@ pub type Position<M> = fn(&<M as Model>::Node) -> Option<u64>;
 
 /// Remembers the writes that the live nodes have, and returns the test for a later moment.
 pub type Writes<M> = fn(&[(Peer, &<M as Model>::Node)]) -> HaveSpread<<M as Model>::Node>;
-
-/// Returns whether every replica is up and has some earlier writes, or what replaced them.
-pub type HaveSpread<N> = Box<dyn Fn(&[(Peer, &N)]) -> bool>;
 
 type Timer<M> = <<M as Model>::Node as Node>::Timer;
 

@@ -10,7 +10,7 @@ use super::lattice::Lattice;
 use super::node::CrdtNode;
 use super::state::{Objects, State};
 use crate::interface::facts::Digest;
-use crate::interface::hooks::HaveSpread;
+use crate::interface::runnable::HaveSpread;
 use crate::interface::{Contents, ReplicaState, Replicas};
 
 /// Compares the states of the running nodes, and reports which keys have converged and which nodes lag.

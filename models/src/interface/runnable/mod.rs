@@ -20,7 +20,7 @@ use super::capabilities::probes_of;
 use super::progress::{Observed, Scope};
 use super::{Cluster, IS_RELEASE_BUILD, Model, NodeState, StateView};
 pub use convergence::Convergence;
-pub use sample::{ClusterSample, EarlierWrites, FinalState, SampleKind};
+pub use sample::{ClusterSample, EarlierWrites, FinalState, HaveSpread, SampleKind};
 pub use setup::Setup;
 pub use typed::TypedRun;
 pub use watch::{StopTrigger, Watch};

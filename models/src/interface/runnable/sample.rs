@@ -8,7 +8,6 @@ use sim_core::{Peer, SimDuration, States, Time};
 
 use crate::interface::capabilities::{Probes, probes_of};
 use crate::interface::deadlock::Deadlocks;
-use crate::interface::hooks::HaveSpread;
 use crate::interface::surviving_writes::SurvivingWrites;
 use crate::interface::{Contents, Model, Replicas};
 
@@ -30,6 +29,9 @@ pub struct ClusterSample {
     /// Whether every replica has the writes of `SampleKind::Spread`.
     pub have_spread: bool,
 }
+
+/// Returns whether every replica is up and has some earlier writes, or what replaced them.
+pub type HaveSpread<N> = Box<dyn Fn(&[(Peer, &N)]) -> bool>;
 
 /// The writes that the replicas had at one moment: the [`HaveSpread`] of the model's node type.
 pub struct EarlierWrites(Box<dyn Any>);

@@ -10,7 +10,7 @@ use sim_core::{Peer, Value};
 use super::Epoch;
 use super::node::QuorumNode;
 use super::versions::{Cell, Object, Versions};
-use crate::interface::hooks::HaveSpread;
+use crate::interface::runnable::HaveSpread;
 use crate::interface::{Contents, ReplicaState, Replicas};
 
 /// The versions of a key that one node stores.

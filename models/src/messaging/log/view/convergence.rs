@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use sim_core::{Key, Peer, Value};
 
-use crate::interface::hooks::HaveSpread;
+use crate::interface::runnable::HaveSpread;
 use crate::interface::{ReplicaState, Replicas};
 use crate::messaging::log::Member;
 use crate::messaging::log::batch::Entry;
