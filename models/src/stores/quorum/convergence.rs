@@ -32,7 +32,7 @@ pub(super) fn compare(nodes: &[(Peer, &QuorumNode)]) -> Replicas {
     found.agreed.reserve(cells.len().div_ceil(shared.quorum.n as usize));
     for copies in cells.chunk_by(|a, b| a.object == b.object) {
         let (object, all) = (copies[0].object, merged(copies, shared.quorum.versions));
-        let (are_equal, mut same) = (matches!(all, Cow::Borrowed(_)), true);
+        let mut same = true;
         for home in &shared.replicas_on(ring, object) {
             let Some(index) = position(nodes, *home) else {
                 same = false;
@@ -41,7 +41,7 @@ pub(super) fn compare(nodes: &[(Peer, &QuorumNode)]) -> Replicas {
             let held = copies.iter().find(|copy| copy.replica == Some(*home)).map(|copy| copy.cell);
             let state = &mut found.states[index].1;
             state.versions = state.versions.max(held.map_or(0, |cell| cell.0.len() as u64));
-            if !held.is_some_and(|cell| are_equal || cell.has_same_writes(&all)) {
+            if !held.is_some_and(|cell| cell.has_same_writes(&all)) {
                 state.behind += 1;
                 same = false;
             }
@@ -57,7 +57,7 @@ pub(super) fn compare(nodes: &[(Peer, &QuorumNode)]) -> Replicas {
 
 /// See `ModelHooks::writes`.
 pub(super) fn writes(nodes: &[(Peer, &QuorumNode)]) -> HaveSpread<QuorumNode> {
-    let earlier = merged_cells(nodes);
+    let earlier = merged_keys(nodes, Cell::clone);
     Box::new(move |nodes| {
         let Some((_, first)) = nodes.first() else { return false };
         let shared = first.shared();
@@ -73,16 +73,16 @@ pub(super) fn writes(nodes: &[(Peer, &QuorumNode)]) -> HaveSpread<QuorumNode> {
 
 /// Returns the values that the replicas will converge to.
 pub(super) fn converged_values(nodes: &[(Peer, &QuorumNode)]) -> Contents {
-    merged_cells(nodes).iter().map(|(object, cell)| (*object, values(cell))).collect()
+    merged_keys(nodes, values)
 }
 
-/// Returns the merged copies of each key.
-fn merged_cells(nodes: &[(Peer, &QuorumNode)]) -> Vec<(Object, Cell)> {
+/// Merges the copies of each key, and keeps what `part` returns.
+fn merged_keys<T>(nodes: &[(Peer, &QuorumNode)], part: impl Fn(&Cell) -> T) -> Vec<(Object, T)> {
     let Some((_, first)) = nodes.first() else { return Vec::new() };
     let rule = first.shared().quorum.versions;
     let cells = stored_cells(nodes);
     let keys = cells.chunk_by(|a, b| a.object == b.object);
-    keys.map(|copies| (copies[0].object, merged(copies, rule).into_owned())).collect()
+    keys.map(|copies| (copies[0].object, part(&merged(copies, rule)))).collect()
 }
 
 /// Returns the index of `node` among the live nodes. That is its number, unless an earlier node is down.
@@ -129,8 +129,13 @@ fn stored_cells<'n>(nodes: &[(Peer, &'n QuorumNode)]) -> Vec<StoredCell<'n>> {
     cells
 }
 
-/// Merges the copies of one key. The result is borrowed if all hold the same writes.
+/// Merges the copies of one key. Without siblings, that is the copy with the latest stamp.
 fn merged<'n>(copies: &[StoredCell<'n>], rule: Versions) -> Cow<'n, Cell> {
+    if !rule.are_causal() {
+        let stamp = |cell: &'n Cell| cell.0.first().map(|version| &version.stamp);
+        let later = |one, other| if stamp(other) > stamp(one) { other } else { one };
+        return Cow::Borrowed(copies[1..].iter().map(|copy| copy.cell).fold(copies[0].cell, later));
+    }
     let mut all = Cow::Borrowed(copies[0].cell);
     for copy in &copies[1..] {
         if !copy.cell.has_same_writes(&all) {
