@@ -161,6 +161,13 @@ fn a_lock_counts_lost_writes_if_its_clients_write() {
 }
 
 #[test]
+fn a_model_that_cannot_tell_which_writes_have_spread_has_no_time_for_it() {
+    let set = ["load=100", "duration=8s", "fault=crash n2 at 2s for 2s"];
+    let (_, found) = ask(&loaded("replication", &set), &["replica_convergence_ms", "agreed_ms"]);
+    assert!(matches!(found[..], [None, Some(_)]), "{found:?}");
+}
+
+#[test]
 fn a_run_without_a_detector_has_no_false_positives_to_count() {
     let found =
         ["quorum", "swim"].map(|model| ask(&loaded(model, &["duration=5s"]), &["false_positives"]).1[0]);

@@ -11,7 +11,8 @@ pub const REPLICA_LAG: &str = "replica_lag_ms_max";
 pub const CATCH_UP: &str = "catch_up_ms";
 pub const REPLICA_CONVERGENCE: &str = "replica_convergence_ms";
 
-/// The measure of the first sample in which every replica had the writes up to the end of the last fault.
+/// The measure of the first sample in which every replica had the writes up to the end of the last fault. It is
+/// empty if there was no such sample, and absent if the model cannot tell.
 pub const CAUGHT_UP: &str = "replicas_caught_up";
 
 /// The measure that has the age of the oldest log entry that some replica lacked, at the last sample before it arrived.
@@ -39,9 +40,9 @@ pub(super) fn spans(name: &str, record: &Record) -> Option<Spans> {
 
 /// Returns the time after the last write, and that after the last fault. Only the second shows how replicas catch up under load.
 fn convergence(record: &Record) -> Option<Spans> {
+    let caught_up = record.measures.get(CAUGHT_UP)?.first().map(|first| first.at);
     let mut spans = agreement_time(record)?;
     if record.effective_faults().next().is_some() {
-        let caught_up = record.measures.get(CAUGHT_UP).and_then(|all| all.first()).map(|first| first.at);
         spans.add(caught_up.unwrap_or(record.ended).since(agreement::healed(record)), caught_up.is_some());
     }
     Some(spans)
