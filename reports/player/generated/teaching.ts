@@ -193,7 +193,24 @@ model: Item,
 /**
  * The overrides that set one value below `model`, in order. Those in a short form only affect `model`.
  */
-overrides: Array<Override>, };
+overrides: Array<Override>,
+/**
+ * Every call in the model, in the order of the text.
+ */
+calls: Array<OutlinedCall>, };
+
+/**
+ * A call, in the words of a short file.
+ */
+export type OutlinedCall = { path: Array<PathStep>,
+/**
+ * The callee, with its route if the call names one.
+ */
+to: string,
+/**
+ * The words that an override can set, with their values. A value that nothing states is empty.
+ */
+words: Array<[string, string]>, };
 
 /**
  * An override and its effect.
@@ -208,7 +225,7 @@ path: Array<PathStep>,
  */
 text: string,
 /**
- * The value before the override. `None` if the override adds it.
+ * The value before the override. `None` if the override adds it. For a call's word, `old` and `new` are the policies.
  */
 old: Item | null, new: Item, };
 

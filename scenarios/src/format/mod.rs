@@ -15,7 +15,6 @@ pub mod limits;
 pub(crate) mod mixed_versions;
 pub(crate) mod object_model;
 pub mod presets;
-#[cfg(not(target_arch = "wasm32"))]
 pub mod rewrite;
 pub mod schema;
 pub mod short_forms;

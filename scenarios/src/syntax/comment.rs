@@ -17,9 +17,6 @@ pub(super) fn of_data(text: &str) -> String {
         #[serde(rename = "$comment")]
         comment: String,
     }
-    if cfg!(target_arch = "wasm32") {
-        return String::new();
-    }
     let lines = text.lines().filter(|line| !line.contains(MODELINE));
     let lines = lines.skip_while(|line| matches!(line.trim(), "" | "---") || line.starts_with('%'));
     serde_json::from_str(text).map_or_else(|_| opening(lines, "#"), |json: Json| json.comment)

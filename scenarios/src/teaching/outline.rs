@@ -3,9 +3,9 @@
 use serde::Serialize;
 
 use crate::format::schema::load::has_entry_points;
-use crate::format::short_forms;
+use crate::format::short_forms::{self, Word, call_words, common};
 use crate::format::validated::ValidScenario;
-use crate::syntax::{Document, Item, Step};
+use crate::syntax::{Document, Item, Step, path_text};
 use crate::teaching::edits::split_override;
 
 const MODEL: &str = "model";
@@ -18,6 +18,19 @@ pub(super) struct Outline {
     model: Item,
     /// The overrides that set one value below `model`, in order. Those in a short form only affect `model`.
     overrides: Vec<Override>,
+    /// Every call in the model, in the order of the text.
+    calls: Vec<OutlinedCall>,
+}
+
+/// A call, in the words of a short file.
+#[derive(Debug, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+struct OutlinedCall {
+    path: Vec<Step>,
+    /// The callee, with its route if the call names one.
+    to: String,
+    /// The words that an override can set, with their values. A value that nothing states is empty.
+    words: Vec<(&'static str, String)>,
 }
 
 /// An override and its effect.
@@ -29,7 +42,7 @@ struct Override {
     path: Vec<Step>,
     /// The text that sets the same value after `path=`.
     text: String,
-    /// The value before the override. `None` if the override adds it.
+    /// The value before the override. `None` if the override adds it. For a call's word, `old` and `new` are the policies.
     old: Option<Item>,
     new: Item,
 }
@@ -43,12 +56,36 @@ impl Outline {
         let mut document = short_forms::parse(&loaded.text, &loaded.name).ok()?;
         short_forms::add_implied(&mut document).ok()?;
         let overrides = loaded.overrides.iter().filter_map(|line| apply(&mut document, line)).collect();
-        Some(Outline { model: document.locate(MODEL)?.item(), overrides })
+        Some(Outline { model: document.locate(MODEL)?.item(), overrides, calls: calls(&document) })
     }
+}
+
+fn calls(document: &Document) -> Vec<OutlinedCall> {
+    let all = short_forms::calls(document.root()).into_iter().filter_map(|call| {
+        let words =
+            Word::OF_CALLS.into_iter().filter_map(|word| Some((word.name(), common::text_of(&call, word)?)));
+        let path = document.locate(&path_text(&call.path))?.path;
+        Some(OutlinedCall { path, to: call.to.last()?.clone(), words: words.collect() })
+    });
+    all.collect()
+}
+
+/// Applies and describes an override of the `word` of the call at `path`.
+fn apply_word(document: &mut Document, line: &str, path: &[Step], word: Word) -> Option<Override> {
+    let mut path = document.locate(&path_text(path))?.path;
+    let policies = format!("{}.policies", path_text(&path));
+    let old = document.locate(&policies).map(|location| location.item());
+    short_forms::apply(document, line).ok()?;
+    path.push(Step::Name(word.name().into()));
+    let (text, new) = (split_override(line).1.into(), document.locate(&policies)?.item());
+    Some(Override { line: line.into(), path, text, old, new })
 }
 
 /// Applies an override, and describes it if it sets one value of the model.
 fn apply(document: &mut Document, line: &str) -> Option<Override> {
+    if let Some((call, word)) = call_words::addressed(document, line) {
+        return apply_word(document, line, &call.path, word);
+    }
     if !short_forms::sets(line, MODEL) {
         // `api.workers=8` and `api->db=[…]` change the model too. A line that fails here is about another field.
         let _ = short_forms::apply(document, line);
@@ -114,6 +151,19 @@ mod tests {
         ] {
             assert_eq!(scalar(model, path.clone()), expected, "{path}");
         }
+    }
+
+    #[test]
+    fn a_call_has_the_words_of_a_short_file() {
+        let outline = outline(&["api.steps[1].retries=2"]);
+        let mut calls = outline["calls"].as_array().expect("calls").iter();
+        let call = calls.find(|call| call["to"] == "db").expect("a call to db");
+        assert_eq!(call["path"], json!(["model", "Service", "services", "api", "steps", 1, "Call"]));
+        assert_eq!(
+            call["words"],
+            json!([["retries", "2"], ["timeout", "1s"], ["backoff", ""], ["circuit_breaker", "false"]])
+        );
+        assert_eq!(outline["overrides"][0]["path"][7], "retries");
     }
 
     #[test]

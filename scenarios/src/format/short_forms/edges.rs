@@ -14,11 +14,11 @@ use crate::syntax::{Diagnostic, Document, Kind, Node, ParseError, SourceSpan, St
 const LISTED_MAX: usize = 12;
 
 /// A call in the text.
-pub(super) struct Call {
+pub(crate) struct Call {
     /// The caller's name, and that with its route if it has one.
-    pub(super) from: Vec<String>,
-    pub(super) to: Vec<String>,
-    pub(super) path: Vec<Step>,
+    pub(crate) from: Vec<String>,
+    pub(crate) to: Vec<String>,
+    pub(crate) path: Vec<Step>,
     pub(super) node: Node,
 }
 
@@ -29,7 +29,7 @@ fn caller(line: &str) -> Option<(&str, usize)> {
 }
 
 /// Applies an override, to each call that it addresses if it names an edge.
-pub(crate) fn apply(document: &mut Document, line: &str) -> Result<(), Box<Diagnostic>> {
+pub(super) fn apply(document: &mut Document, line: &str) -> Result<(), Box<Diagnostic>> {
     let Some((from, start)) = caller(line) else { return apply_to_service(document, line) };
     let path = line[start..].split('=').next().unwrap_or_default().trim_end_matches('+');
     let (all, callee) = (calls(document.root()), path.trim_start());
@@ -117,7 +117,7 @@ fn unknown(all: &[Call], from: &str, callee: &str) -> ParseError {
     })
 }
 
-pub(super) fn calls(root: &Node) -> Vec<Call> {
+pub(crate) fn calls(root: &Node) -> Vec<Call> {
     let mut found = Vec::new();
     if let Some(model) = root.field("model") {
         walk(model, &mut vec![Step::Name("model".into())], &mut found);

@@ -7,6 +7,7 @@
 //! [`Scenario`]: crate::format::schema::Scenario
 
 pub(crate) mod bounds;
+pub(crate) mod call_words;
 mod client_groups;
 pub(crate) mod common;
 mod contract;
@@ -22,7 +23,6 @@ mod ranges;
 mod reading;
 mod services;
 mod shared_names;
-#[cfg(not(target_arch = "wasm32"))]
 mod shorten;
 pub mod surge;
 mod top_level;
@@ -30,12 +30,11 @@ mod traffic;
 
 pub use common::Word;
 pub(crate) use contract::contracted;
-pub(crate) use edges::apply;
+pub(crate) use edges::calls;
 pub use fault_lines::{FaultLines, VERBS, Verb};
 pub(crate) use fault_lines::{Part, duration_for, is_line, is_surge, with_factor, with_time};
 pub(crate) use listing::{ShortField, fields};
 pub use reading::Reading;
-#[cfg(not(target_arch = "wasm32"))]
 pub(crate) use shorten::{shape_of_key, shortened, without_lines};
 pub use top_level::homes;
 pub(crate) use top_level::keys;
@@ -82,6 +81,14 @@ pub(crate) fn expand(document: &mut Document, overrides: &[String]) -> Result<()
     of("faults").try_for_each(|line| fault_lines::apply(document, line))?;
     fault_lines::expand_surges(document)?;
     bounds::expand(document)
+}
+
+/// Applies one override, whose path may have a short form.
+pub(crate) fn apply(document: &mut Document, line: &str) -> Result<(), Box<Diagnostic>> {
+    match call_words::addressed(document, line) {
+        Some((call, word)) => call_words::apply(document, line, &call, word),
+        None => edges::apply(document, line),
+    }
 }
 
 /// Sets the file's common settings, and adds the values that a text implies, so that overrides can address them.

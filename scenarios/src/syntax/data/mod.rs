@@ -4,9 +4,7 @@
 //! file gives in RON, with the positions of the YAML. `write` is the way back.
 
 pub(super) mod read;
-#[cfg(not(target_arch = "wasm32"))]
 pub mod write;
-#[cfg(not(target_arch = "wasm32"))]
 mod yaml;
 
 use sim_core::types::describe::{Member, Shape};
@@ -16,16 +14,8 @@ use crate::syntax::error::ParseError;
 use crate::syntax::tree::Node;
 
 /// Parses a YAML or JSON document into the tree of a value of the given shape.
-#[cfg(not(target_arch = "wasm32"))]
 pub(super) fn document(text: &str, shape: Shape) -> Result<Node, ParseError> {
     read::document(yaml::parse(text)?, shape)
-}
-
-/// The parser would make every page larger, and a page is given its own scenario as RON.
-#[cfg(target_arch = "wasm32")]
-pub(super) fn document(_: &str, _: Shape) -> Result<Node, ParseError> {
-    let problem = ParseError::new("a saved page reads only RON");
-    Err(problem.help("open this file with `squall play FILE`, or convert it: squall show FILE --format ron"))
 }
 
 /// Returns whether a shape has named fields.

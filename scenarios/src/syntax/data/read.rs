@@ -11,7 +11,6 @@ use crate::syntax::{parse, spellings};
 type Read<T> = Result<T, ParseError>;
 
 /// Reads a whole file, without the keys that are for people and editors. `x-…` is a place for anchors.
-#[cfg(not(target_arch = "wasm32"))]
 pub(super) fn document(mut root: Node, shape: Shape) -> Read<Node> {
     let Kind::Map(entries) = &mut root.kind else {
         return Err(expected("fields, each as `name: value`", &root));

@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use super::super::edges::{self, Call};
 use super::{Change, Word, attempts_of};
+use crate::syntax::write::on_one_line;
 use crate::syntax::{Kind, Node, ParseError, SourceSpan, Step, read_at, steps_of};
 
 /// The policies that retry, each with its field for the number of attempts.
@@ -61,6 +62,23 @@ fn own_value(call: &Node, word: Word) -> Option<&Node> {
     }
 }
 
+/// Returns the value of a call's word as text. `None` if the word cannot be set, and empty if nothing states it.
+pub(crate) fn text_of(call: &Call, word: Word) -> Option<String> {
+    let layer = position(&call.node, word).map(|index| &policies(&call.node)[index]);
+    let text = |node: &Node| node.scalar().map_or_else(|| on_one_line(node), String::from);
+    match (word, layer) {
+        (Word::CircuitBreaker, _) => Some(layer.is_some().to_string()),
+        (Word::Retries, None) => Some("0".into()),
+        (Word::Retries, Some(layer)) => {
+            let (_, field) = RETRYING.iter().find(|(own, _)| layer.name() == Some(own))?;
+            let attempts = layer.unwrapped().field(field).and_then(|node| read_at::<u32>(node).ok());
+            Some(attempts.map(|attempts| attempts.saturating_sub(1).to_string()).unwrap_or_default())
+        }
+        (Word::Backoff, None) => None,
+        _ => Some(own_value(&call.node, word).map(text).unwrap_or_default()),
+    }
+}
+
 fn policies(call: &Node) -> &[Node] {
     call.field("policies").map_or(&[], Node::items)
 }
@@ -113,6 +131,9 @@ pub(in super::super) fn of_call(call: &Call, word: Word, value: &Node) -> Result
             (false, Some(index)) => spliced(call, index..index + 1, None, span),
             _ => spliced(call, 0..0, None, span),
         }),
+        (_, found) if value.scalar().is_some_and(|text| text.eq_ignore_ascii_case("none")) => {
+            Ok(spliced(call, found.map_or(0..0, |index| index..index + 1), None, span))
+        }
         (_, Some(index)) => set(index, &[], value.clone()),
         (_, None) => {
             Ok(spliced(call, layers.len()..layers.len(), Some(Node::variant("Timeout", value.clone())), span))

@@ -14,6 +14,7 @@ use crate::format::schema::registry::{self, Entry};
 use crate::syntax::write::on_one_line;
 use crate::syntax::{Kind, Node, ParseError, Step, letters, path_text, read_at, steps_of};
 pub(super) use calls::of_call;
+pub(crate) use calls::text_of;
 pub(crate) use dependents::followers;
 pub(super) use senders::add_default_clients;
 
