@@ -10,7 +10,7 @@ use std::io::ErrorKind;
 use scenarios::format::capsule::Capsule;
 use scenarios::format::error::ScenarioError;
 use scenarios::format::rewrite::{Notation, rewrite};
-use scenarios::format::schema::{FILE_SHAPE, Scenario};
+use scenarios::format::schema::FILE_SHAPE;
 use scenarios::format::validated::ValidScenario;
 use scenarios::format::{input, library};
 use scenarios::resolve::load;
@@ -107,7 +107,7 @@ pub fn source_text(name: &str) -> Result<String, ScenarioError> {
 /// Returns a scenario file that repeats the run of a capsule or a link.
 fn with_seed(loaded: &ValidScenario) -> String {
     crate::input::notes::print_dropped([loaded]);
-    Scenario { seed: Some(loaded.seed()), ..loaded.scenario.clone() }.to_short_text()
+    loaded.text_with_seed(loaded.seed())
 }
 
 /// Validates a file and writes it in a notation, with its opening comment. A capsule gives its scenario and seed. YAML

@@ -359,7 +359,7 @@ fn write_report(
                 duration: loaded.scenario.run.duration,
             };
             let source = Source {
-                text: &loaded.text,
+                text: own_text(loaded),
                 overrides: &loaded.overrides,
                 build: scenarios::format::build_id::build(),
             };
@@ -379,4 +379,12 @@ fn write_report(
         }
         None => charts::write_run(&run, None, dir),
     }
+}
+
+/// Returns a scenario's text as its user wrote it, unless that needs other files.
+fn own_text(loaded: &ValidScenario) -> &str {
+    let is_whole = |text: &&str| {
+        ValidScenario::embedded(&loaded.name, text, &[]).is_ok_and(|own| own.text == loaded.text)
+    };
+    loaded.original.as_deref().filter(is_whole).unwrap_or(&loaded.text)
 }

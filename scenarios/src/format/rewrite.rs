@@ -1,15 +1,17 @@
 //! Writes a file in another notation.
 
+use serde::Deserialize;
 use sim_core::types::describe::Shape;
 
 use crate::format::error::ScenarioError;
 use crate::format::short_forms;
 use crate::syntax::comment::{MODELINE, marked};
 use crate::syntax::data::write::Data;
-use crate::syntax::{Document, Kind, Node};
+use crate::syntax::{Document, Kind, Node, is_data};
 
 /// How a file is written.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
+#[serde(rename_all = "snake_case")]
 pub enum Notation {
     /// RON, as in the library.
     Ron,
@@ -17,6 +19,17 @@ pub enum Notation {
     Yaml,
     /// JSON.
     Json,
+}
+
+impl Notation {
+    /// Returns the notation of a text. Its file's `name` decides only in doubt.
+    pub(crate) fn of(text: &str, name: &str) -> Notation {
+        match is_data(text, name) {
+            false => Notation::Ron,
+            true if serde_json::from_str::<serde::de::IgnoredAny>(text).is_ok() => Notation::Json,
+            true => Notation::Yaml,
+        }
+    }
 }
 
 /// Writes a file of this `shape` in a notation, with its opening comment. The file need not be valid yet. YAML and JSON point

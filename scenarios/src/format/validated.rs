@@ -61,6 +61,12 @@ impl ValidScenario {
         self.seed.or(self.scenario.seed).unwrap_or(1)
     }
 
+    /// Returns a scenario file in RON that repeats the run with `seed`, overrides included.
+    #[must_use]
+    pub fn text_with_seed(&self, seed: u64) -> String {
+        Scenario { seed: Some(seed), ..self.scenario.clone() }.to_short_text()
+    }
+
     /// Returns the path for which a name in the user's overrides stands.
     pub fn full_path<'a>(&'a self, name: &'a str) -> &'a str {
         self.readings.iter().find_map(|reading| reading.path_of(name)).unwrap_or(name)

@@ -6,10 +6,13 @@ use crate::format::arrivals::refuse_files;
 use crate::format::capsule::Capsule;
 use crate::format::error::ScenarioError;
 use crate::format::ignored::refuse_new;
+use crate::format::rewrite::{Notation, rewrite};
+use crate::format::schema::FILE_SHAPE;
 use crate::format::schema::teaching::Teaching;
 use crate::format::schema::version::{self, VERSION};
 use crate::format::validated::ValidScenario;
 use crate::runner::probe::with_requests;
+use crate::syntax::is_data;
 use crate::teaching::refusal::Refusal;
 
 /// Placeholder file name for a pasted capsule. The capsule contains the scenario's real name.
@@ -71,6 +74,27 @@ impl World {
         Ok((loaded, seed))
     }
 
+    /// Returns a scenario file that repeats this run. Without changes, that is the text itself, with its comments.
+    ///
+    /// # Errors
+    /// Describes the first invalid part.
+    pub fn to_file(&self, notation: Notation) -> Result<String, Refusal> {
+        let (loaded, seed) = self.load()?;
+        let is_as_written =
+            loaded.overrides.is_empty() && seed == loaded.seed() && !Capsule::is_capsule(&self.text);
+        let text = if is_as_written { self.text.clone() } else { loaded.text_with_seed(seed) };
+        if Notation::of(&text, self.file_name()) == notation {
+            return Ok(text);
+        }
+        rewrite(&text, self.file_name(), FILE_SHAPE, notation, None)
+            .map_err(|why| Refusal::of(&why, &self.text))
+    }
+
+    /// Returns the name without an ending that would make YAML or JSON count as RON. A viewer may type any of them.
+    fn file_name(&self) -> &str {
+        if is_data(&self.text, "") { self.name.trim_end_matches(".ron") } else { &self.name }
+    }
+
     /// Returns the world that was opened, or a capsule that the viewer has pasted since.
     fn stored_part(&self) -> Option<World> {
         let opened = self.opened.as_deref();
@@ -86,10 +110,10 @@ impl World {
         let held = Capsule::is_capsule(&self.text).then(|| Capsule::parse(&self.text, PASTED));
         let held = held.transpose().map_err(wrong)?;
         let text = held.as_ref().map_or(&self.text, |capsule| &capsule.loaded.text);
-        refuse_files(&self.name, text).map_err(wrong)?;
+        refuse_files(self.file_name(), text).map_err(wrong)?;
         self.version.map_or(Ok(()), version::check)?;
         let set = [self.variant(), self.set.clone()].concat();
-        let loaded = self.with_moves(ValidScenario::stored(&self.name, text, &set).map_err(wrong)?)?;
+        let loaded = self.with_moves(ValidScenario::stored(self.file_name(), text, &set).map_err(wrong)?)?;
         let seed = match &self.seed {
             Some(seed) => seed
                 .trim()
@@ -125,9 +149,9 @@ impl World {
     /// Returns the override that keeps the defaults of an old link, if they matter. A capsule and a puzzle have their own.
     fn old_version(&self) -> Option<String> {
         let line = format!("version={}", self.version.filter(|version| *version < VERSION)?);
-        Teaching::of(&self.name, &self.text, &[]).ok().filter(|own| own.puzzle.is_none())?;
+        Teaching::of(self.file_name(), &self.text, &[]).ok().filter(|own| own.puzzle.is_none())?;
         let hash = |first: &[String]| {
-            ValidScenario::embedded(&self.name, &self.text, &[first, &self.set].concat())
+            ValidScenario::embedded(self.file_name(), &self.text, &[first, &self.set].concat())
                 .ok()
                 .map(|own| own.hash)
         };
@@ -138,7 +162,7 @@ impl World {
     /// text reports its errors.
     fn variant(&self) -> Vec<String> {
         let overrides = |student| {
-            let variants = Teaching::of(&self.name, &self.text, &[]).ok()?.puzzle?.variants?;
+            let variants = Teaching::of(self.file_name(), &self.text, &[]).ok()?.puzzle?.variants?;
             Some(variants.overrides(variants.index_of(student)))
         };
         self.student().and_then(overrides).unwrap_or_else(|| self.old_version().into_iter().collect())
@@ -155,5 +179,50 @@ impl World {
             ("changes", &self.changes),
         ];
         lists.map(|(name, lines)| std::iter::repeat_n(name, lines.len())).into_iter().flatten()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Notation, ValidScenario, World};
+    use crate::runner::{RunOptions, run};
+    use crate::teaching::Link;
+
+    const YAML: &str = "model: Solo # The smallest one.\nduration: 2s\nload: 10/s\n";
+
+    fn world() -> World {
+        World { name: "mine.yaml".into(), text: YAML.into(), ..World::default() }
+    }
+
+    #[test]
+    fn a_saved_file_repeats_the_run_in_each_notation() {
+        let world = World {
+            seed: Some("7".into()),
+            set: vec!["run.duration=3s".into()],
+            faults: vec![r#"(when: At("1s"), target: Nodes(["n0"]), fault: Pause)"#.into()],
+            requests: vec!["500ms n0".into()],
+            ..world()
+        };
+        let fingerprint =
+            |loaded: &ValidScenario, seed| run(loaded, seed, &RunOptions::default()).record.fingerprint;
+        let (loaded, seed) = world.load().expect("a valid world");
+        for notation in [Notation::Ron, Notation::Yaml, Notation::Json] {
+            let text = world.to_file(notation).expect("a file");
+            assert_eq!(Notation::of(&text, ""), notation);
+            let saved = ValidScenario::parse("saved", &text, &[]).unwrap_or_else(|why| panic!("{why}"));
+            assert_eq!(fingerprint(&saved, saved.seed()), fingerprint(&loaded, seed), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_file_without_changes_keeps_its_comments() {
+        assert_eq!(world().to_file(Notation::Yaml).expect("a file"), YAML);
+    }
+
+    #[test]
+    fn a_link_may_have_yaml_in_place_of_a_library_scenario() {
+        let text: String = form_urlencoded::byte_serialize(YAML.as_bytes()).collect();
+        let link = Link::parse(&format!("#scenario=solo/restart&version=2&text={text}")).expect("a link");
+        assert_eq!(link.load(None, &[]).unwrap_or_else(|why| panic!("{why}")).name, "restart-edited");
     }
 }

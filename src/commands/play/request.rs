@@ -9,11 +9,13 @@ use reports::data::Finding;
 use reports::pages::player::{Player, PlayerData};
 use scenarios::explore::SeedSummary;
 use scenarios::format::library;
+use scenarios::format::rewrite::Notation;
 use scenarios::runner::{Outcome, RunOptions, recording, replay, run};
 use scenarios::teaching::{Refusal, World, for_player};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use sim_core::Time;
+use sim_core::observers::recording::NODES_MAX;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "snake_case")]
@@ -31,6 +33,8 @@ enum Request {
         #[serde(default)]
         from: Option<u64>,
     },
+    /// Returns a scenario file that repeats a run.
+    Save { world: World, notation: Notation },
     /// Runs a scenario and returns only the verdicts.
     Judge(World),
     /// Runs a scenario and returns the story of its violation. That takes further runs, so `Play` leaves it out.
@@ -56,6 +60,7 @@ fn answer(request: Request) -> Result<String, Refusal> {
             None => return Err(format!("the library has no scenario \"{name}\"").into()),
         },
         Request::Play { world, from } => play(&world, from.map(Time))?,
+        Request::Save { world, notation } => json!({ "text": world.to_file(notation)? }).to_string(),
         Request::Check(bars) => json!({ "models": judge_sketch(&bars)? }).to_string(),
         Request::Judge(world) => {
             let (loaded, seed) = world.load()?;
@@ -81,10 +86,12 @@ fn answer(request: Request) -> Result<String, Refusal> {
 fn play(world: &World, from: Option<Time>) -> Result<String, Refusal> {
     let (loaded, seed) = world.load()?;
     let loaded = &loaded;
+    if loaded.scenario.cluster.nodes > NODES_MAX {
+        return Err("the player shows runs of at most 1,000 nodes".to_string().into());
+    }
     let (outcome, _, whole) = recording::run_for_player(loaded, seed, &Arc::default(), None);
-    let (recording, annotations) = whole
-        .window(loaded, &outcome, from)
-        .ok_or_else(|| "the player shows runs of at most 1,000 nodes with at least one event".to_string())?;
+    let (recording, annotations) =
+        whole.window(loaded, &outcome, from).ok_or_else(|| "the run has no event to show".to_string())?;
     let caveats = outcome.caveat_sentences(&loaded.scenario);
     let notes = [loaded.notes.clone(), outcome.unapplied(loaded)].concat();
     let teaching = for_player(loaded, Some(world), &outcome.record, &outcome.checks);
