@@ -85,11 +85,24 @@ function connectPlayers() {
   const frames = [...document.querySelectorAll('iframe')];
   addEventListener('keydown', (event) => {
     if (!['ArrowLeft', 'ArrowRight'].includes(event.key)) return;
-    const frame = frames.find((own) => Math.abs(own.getBoundingClientRect().top) < innerHeight / 2);
+    const frame = frameInView(frames);
     frame?.focus({ preventScroll: true });
     frame?.contentDocument?.body.dispatchEvent(new KeyboardEvent('keydown', event));
   });
+  addEventListener('scroll', () => {
+    const focused = frames.find((frame) => frame === document.activeElement);
+    if (focused && focused !== frameInView(frames)) focused.blur();
+  });
   for (const frame of frames) frame.addEventListener('load', () => keepFitting(frame));
+}
+
+/** The frame that fills most of the window, if it fills a good part. */
+function frameInView(frames: HTMLIFrameElement[]): HTMLIFrameElement | undefined {
+  const visible = (frame: HTMLIFrameElement) => {
+    const { top, bottom } = frame.getBoundingClientRect();
+    return Math.min(bottom, innerHeight) - Math.max(top, 0);
+  };
+  return frames.filter((frame) => visible(frame) > innerHeight / 4).sort((a, b) => visible(b) - visible(a))[0];
 }
 
 /** On a phone, a puzzle is taller than other players. Its frame grows, so that only the lesson scrolls. */

@@ -2,6 +2,7 @@
 
 import { Marked, Renderer, type Token } from 'marked';
 import { useMemo } from 'preact/hooks';
+import { FRAME_PREFIX } from '../state/address-bar.ts';
 import { embeddedBy, playOf, ROOT, texts } from './content.ts';
 
 /** A heading's anchor, as GitHub and mdBook make it. */
@@ -25,6 +26,7 @@ function linkFrom(page: string, href: string, label: string): string {
 }
 
 function htmlOf(page: string, tokens: Token[]): string {
+  let players = 0;
   const marked = new Marked({
     renderer: {
       heading({ depth, text, tokens }) {
@@ -45,7 +47,9 @@ function htmlOf(page: string, tokens: Token[]): string {
         // The keyboard must be able to scroll a wide block or table.
         if (!play) return Renderer.prototype.code.call(this, token).replace('<pre>', '<pre tabindex="0">');
         const url = escaped(`${play.url}#${play.fragment}&embed`);
-        return `<div class="c-player"><iframe loading="lazy" src="${url}" title="Player: ${play.scenario}"></iframe>
+        players += 1;
+        const name = escaped(`${FRAME_PREFIX}${location.pathname} ${players} ${play.scenario}`);
+        return `<div class="c-player"><iframe loading="lazy" name="${name}" src="${url}" title="Player: ${play.scenario}"></iframe>
           <code>${escaped(token.text)}</code></div>`;
       },
     },

@@ -3,9 +3,9 @@
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { Added } from '../generated/teaching.ts';
 import { lectureTime } from '../src/time.js';
+import type { Edit } from '../state/world.ts';
 import { descriptionsOf } from './added.ts';
 import { isExtension } from './endless.ts';
-import type { Edit } from './moves.ts';
 import type { LecturePage } from './page.tsx';
 
 function wordsFor({ run, scene }: LecturePage, edit: Edit, description: Added | undefined): string {
@@ -20,16 +20,19 @@ function wordsFor({ run, scene }: LecturePage, edit: Edit, description: Added | 
   return typeof at === 'number' ? `${text} at ${lectureTime(at, run.ended).replace(' ', '\u00a0')}` : text;
 }
 
+/** The setting that an edit replaces, if it replaces one. */
+const settingOf = ({ list, line }: Edit) => (list === 'set' ? /^([^=]*[^=+])=/.exec(line)?.[1] : undefined);
+
 export function Changes({ page }: { page: LecturePage }) {
-  const recorded = page.host.live?.world.source.set ?? [];
-  const edits = page.edits.filter(
-    (edit) => edit.list !== 'set' || !(recorded.includes(edit.line) || isExtension(page.run, edit)),
+  const own = page.host.live?.world.ownEdits.filter((edit) => !isExtension(page.run, edit)) ?? [];
+  // A setting shows its latest value. Undo brings the one before it back.
+  const edits = own.filter(
+    (edit) => !settingOf(edit) || own.findLast((to) => settingOf(to) === settingOf(edit)) === edit,
   );
   const row = useRef<HTMLOListElement>(null);
   useLayoutEffect(() => row.current?.scrollTo(row.current.scrollWidth, 0), [edits.length]);
   const { editor } = page.scene;
-  const descriptions = descriptionsOf(page.edits, page.run.document.added ?? []);
-  const undo = (edit: Edit) => (editor?.words(edit) ? editor.undo(edit) : page.change((live) => live.undo(edit)));
+  const descriptions = descriptionsOf(page.run, page.edits);
   // The row is there before the first change, which would otherwise shrink the picture.
   if (!page.host.live) return null;
   return (
@@ -40,7 +43,7 @@ export function Changes({ page }: { page: LecturePage }) {
         return (
           <li key={`${index} ${edit.line}`}>
             <span>{words}</span>
-            <button type="button" aria-label={`Undo: ${words}`} onClick={() => undo(edit)}>
+            <button type="button" aria-label={`Undo: ${words}`} onClick={() => page.undo(edit)}>
               Undo
             </button>
           </li>

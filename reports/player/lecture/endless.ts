@@ -2,7 +2,7 @@
 // moves the recorded part along. All faults heal at that duration, so the viewer never sees it.
 
 import { exact } from '../src/time.js';
-import type { Edit } from './moves.ts';
+import type { Edit } from '../state/world.ts';
 import type { Run } from './run.ts';
 
 /** A run doubles until it grows by this many usual message delays, or by its written duration. */

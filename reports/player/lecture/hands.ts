@@ -1,10 +1,10 @@
 // The viewer's gestures: which element of the picture means which move, with the tool in hand.
 
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
+import { NO_ENGINE } from '../state/news.ts';
 import { between, separates } from './geometry.ts';
 import type { Subject } from './inspector.tsx';
 import type { Move } from './moves.ts';
-import { NO_ENGINE } from './news.ts';
 import type { LecturePage } from './page.tsx';
 import { nodePeers } from './places.ts';
 import type { Point } from './view.ts';
@@ -105,27 +105,6 @@ function leaderOf({ run, cursor: { time }, host }: LecturePage): SVGElement | nu
 
 type Gesture = (page: LecturePage) => Move | null;
 
-/** Makes gestures in order. One that comes while the engine works waits for the new run, and is dropped if none comes. */
-function useQueue(page: LecturePage): (gesture: Gesture) => void {
-  const queue = useRef({ gestures: [] as Gesture[], behind: page }).current;
-  const advance = () => {
-    queue.behind = page;
-    while (!page.isBusy && queue.gestures.length > 0) {
-      const move = queue.gestures.shift()?.(page);
-      if (move) page.make(move);
-    }
-  };
-  useLayoutEffect(() => {
-    if (page.isBusy) return;
-    if (page === queue.behind) queue.gestures = [];
-    advance();
-  });
-  return (gesture) => {
-    queue.gestures.push(gesture);
-    advance();
-  };
-}
-
 /** The number of a message or a fault holds only in its own run. */
 function clickOn({ run }: LecturePage, { dataset }: SVGElement, tool: Tool | null): Gesture {
   const target = { ...dataset };
@@ -146,11 +125,10 @@ export function useHands(page: LecturePage): Hands {
     setTool(isRefused ? null : next);
     setSide([]);
   };
-  const enqueue = useQueue(page);
   const make = (gesture: Gesture) => {
     if (!gesture(page)) return;
     take(null);
-    enqueue(gesture);
+    page.make((current) => [gesture(current)].filter((move) => move !== null));
   };
   const split = (peers: number[]) => {
     const clients = [...centres(root).keys()].filter((peer) => peer < 0).sort((a, b) => b - a);

@@ -3,17 +3,12 @@
 import { addressOf } from '../src/changes.js';
 import { FATE } from '../src/flights.js';
 import { exact, lectureTime } from '../src/time.js';
+import type { Edit } from '../state/world.ts';
 import { canGoOn } from './endless.ts';
 import { blocks, inForce } from './links.tsx';
 import { messageName } from './messages.tsx';
 import { ownPeers } from './places.ts';
 import type { Fault, Run } from './run.ts';
-
-/** A change of the run, as a link holds it. */
-export interface Edit {
-  list: string;
-  line: string;
-}
 
 /** A gesture's effect: a new change, the end of an earlier one, or the reason why it has none. */
 export interface Move {

@@ -4,15 +4,20 @@ import './lecture.css';
 import { render } from 'preact';
 import { readAddress } from '../src/address.js';
 import { Cursor as AnyCursor } from '../src/cursor.js';
+import { Refusal } from '../src/engine.js';
 import { fetchExplanation } from '../src/explanation.js';
 import { exact } from '../src/time.js';
+import type { Change, Live } from '../state/live.ts';
+import { type News, NO_ENGINE } from '../state/news.ts';
+import type { Edit, World } from '../state/world.ts';
+import { withoutEdit } from './added.ts';
 import { canGoOn, extended, horizonOf, isSandbox, runsOut } from './endless.ts';
+import { keepingFocus } from './focus.ts';
 import { generic } from './generic.tsx';
-import { type Edit, type Move, Moves } from './moves.ts';
-import { type News, NO_ENGINE } from './news.ts';
+import { type Move, Moves } from './moves.ts';
 import type { Options } from './options.ts';
 import { slowMotion } from './playback.tsx';
-import type { Homework } from './puzzle/puzzle.ts';
+import { awaitsName } from './puzzle/puzzle.ts';
 import type { Run, Step } from './run.ts';
 import { Shell } from './shell.tsx';
 import { stepsOf } from './steps.ts';
@@ -37,22 +42,11 @@ interface Cursor {
   stop(): void;
 }
 
-/** The members of `src/live.js` that the lecture view uses. */
-interface Live {
-  world: { made: Edit[]; text: string; seed: string | null; source: { set: string[] } } & Homework;
-  engine: { stop(): void };
-  /** The instant of the change that is being made. */
-  changedAt?: number;
-
-  undo(edit: Edit): Promise<void>;
-  remake(edits: Edit[], at?: number): Promise<void>;
-  extend(edits: Edit[], from: number, isAhead: boolean): Promise<boolean>;
-  play(isSame: boolean, from?: number): Promise<boolean>;
-}
-
 /** The parts of the page that outlast a run. */
 export interface Host {
   root: HTMLElement;
+  /** The view of the shown run. */
+  page: object | null;
   /** Null on a page without an engine. */
   live: Live | null;
   options: Options;
@@ -66,6 +60,9 @@ export interface Host {
   /** Whether the run is another than the one that the report describes. */
   isChanged: boolean;
   switchView(): void;
+  /** Records the run again, from this moment on. */
+  record(): void;
+  writeAddress(): void;
 }
 
 /** The playback that the next page continues. */
@@ -89,7 +86,6 @@ export class LecturePage {
   readonly isEndless: boolean;
   steps: Step[] = [];
   isRevealed = false;
-  address = '';
   private frame: number | null = null;
   private isOver = false;
   /** The moment for which a longer run is being computed, and whether the page then goes there. */
@@ -121,53 +117,63 @@ export class LecturePage {
     return step !== null && cursor.time - step.at > (cursor.isPlaying ? 3 * cursor.speed : 0) + run.flights.usual;
   }
 
-  /** Whether the run is about to be replaced, so that a move in it would be out of date. */
-  get isBusy(): boolean {
-    return this.isOver || this.host.news.doing !== '';
-  }
-
   get moves(): Moves {
     return new Moves(this.run, this.cursor.time, this.edits, this.scene.entrance);
   }
 
-  make(...moves: Move[]) {
-    const refusal = moves.find((move) => move.refusal)?.refusal;
-    if (refusal && this.host.live) return this.host.news.tell({ wrong: refusal });
-    const kept = this.edits.filter((edit) => !moves.some(({ undo }) => undo === edit));
-    const [added, undone] = [moves.flatMap(({ add }) => add ?? []), moves[0]?.undo];
-    if (undone && moves.length === 1) this.change((live) => live.undo(undone));
-    else if (moves.length > 0) this.change((live) => live.remake([...kept, ...added], this.moves.at));
+  /** Changes the run. `plan` gets the page and the world as they are when its turn has come. Resolves to success. */
+  async change(plan: (page: LecturePage, world: World) => Change | null): Promise<boolean> {
+    const { host } = this;
+    if (!host.live) {
+      host.news.tell({ wrong: NO_ENGINE });
+      return false;
+    }
+    // Back returns to this moment, also if the run is playing.
+    host.writeAddress();
+    return host.live.change((world) => (host.page instanceof LecturePage ? plan(host.page, world) : null));
   }
 
-  /** Replaces the override of a setting; null removes it. */
+  make(gesture: (page: LecturePage) => Move[]) {
+    this.change((page, world) => {
+      const moves = gesture(page);
+      if (moves.length === 0) return null;
+      const refusal = page.refusal ?? moves.find((move) => move.refusal)?.refusal;
+      if (refusal) throw new Refusal(refusal);
+      const undone = moves.length === 1 && moves[0]?.undo;
+      if (undone) return { world: world.with({ made: withoutEdit(page.run, page.edits, undone) }) };
+      const kept = page.edits.filter((edit) => !moves.some(({ undo }) => undo === edit));
+      return { world: world.with({ made: [...kept, ...moves.flatMap(({ add }) => add ?? [])] }), at: page.moves.at };
+    });
+  }
+
+  /** Overrides a setting. In a puzzle, a setting is one move, so the override replaces an earlier one; null removes that. */
   choose(path: string, value: string | null) {
-    const others = this.edits.filter(({ list, line }) => list !== 'set' || !line.startsWith(`${path}=`));
-    this.change((live) =>
-      live.remake(value === null ? others : [...others, { list: 'set', line: `${path}=${value}` }]),
-    );
+    this.change(({ edits, run, refusal }, world) => {
+      if (refusal) throw new Refusal(refusal);
+      const isReplaced = ({ list, line }: Edit) => run.document.puzzle && list === 'set' && line.startsWith(`${path}=`);
+      const added = value === null ? [] : [{ list: 'set', line: `${path}=${value}` }];
+      return { world: world.with({ made: [...edits.filter((edit) => !isReplaced(edit)), ...added] }) };
+    });
+  }
+
+  undo(edit: Edit) {
+    this.change(({ run, edits }, world) => ({ world: world.with({ made: withoutEdit(run, edits, edit) }) }));
   }
 
   /** Takes back all of the viewer's changes. */
   reset() {
-    this.change((live) => live.remake(live.world.source.set.map((line) => ({ list: 'set', line }))));
+    this.change((_, world) => ({ world: world.with({ made: world.givenEdits }) }));
   }
 
   /** Takes the end away. A run that has begun to recover goes on from the end of its faults. */
   keepGoing() {
-    this.change(() => this.extend(Math.min(this.cursor.time, horizonOf(this.run)), false));
+    this.change((page, world) => page.longer(world, Math.min(page.cursor.time, horizonOf(page.run))));
   }
 
-  /** A link to this moment, also while the run plays. */
-  link(): string {
-    this.writeAddress();
-    return this.host.link();
-  }
-
-  /** Does something with the engine, or says that there is none. One change runs at a time. */
-  change(action: (live: Live) => unknown) {
-    const { live, news } = this.host;
-    if (!live) news.tell({ wrong: NO_ENGINE });
-    else if (!this.isBusy) action(live);
+  /** The reason why the viewer may not make a move yet. */
+  private get refusal(): string | null {
+    const { document } = this.run;
+    return awaitsName(document) ? 'Enter your name first. It selects your variant of the puzzle.' : null;
   }
 
   reveal(isShown: boolean) {
@@ -192,7 +198,7 @@ export class LecturePage {
   /** Goes to the moment of an address. */
   open(hash: string) {
     this.readSteps();
-    const found = hash === this.address ? null : readAddress(this.run, this.steps, hash);
+    const found = readAddress(this.run, this.steps, hash);
     const { cursor, isEndless, run } = this;
     if (found) cursor.seek(found.time);
     if (isEndless && found && found.time > cursor.time) this.extend(found.time, false);
@@ -214,8 +220,8 @@ export class LecturePage {
     return { time: extension?.time ?? time, isPlaying, speed };
   }
 
-  goOn({ time, isPlaying, speed, goal }: Kept) {
-    const changedAt = this.host.live?.changedAt ?? 0;
+  /** `changedAt` is the instant of the change that led to this run. */
+  goOn({ time, isPlaying, speed, goal }: Kept, changedAt: number) {
     this.cursor.speed = speed ?? 0;
     // The old run has played on while the engine computed the change.
     this.cursor.seek(isPlaying && changedAt > 0 ? changedAt : Math.max(time, changedAt));
@@ -238,11 +244,18 @@ export class LecturePage {
     this.cursor.follow(this.steps);
   }
 
-  private async extend(time: number, isAhead: boolean) {
+  /** The change that lets the run go on well beyond `time`. */
+  private longer(world: World, time: number): Change {
     const { edits, from } = extended(this.run, this.edits, time);
+    return { world: world.with({ made: edits }), from };
+  }
+
+  private async extend(time: number, isAhead: boolean) {
+    const { live } = this.host;
     const own = { time, isAhead };
+    const plan = (page: LecturePage, world: World): Change => ({ ...page.longer(world, time), cause: 'extension' });
     this.extension = own;
-    const hasRun = await this.host.live?.extend(edits, from, isAhead);
+    const hasRun = await (isAhead && live ? live.changeAhead(plan(this, live.world)) : this.change(plan));
     if (this.extension === own) this.extension = null;
     if (hasRun) return;
     this.cursor.stop();
@@ -262,14 +275,8 @@ export class LecturePage {
     const { cursor, host } = this;
     this.stayAhead();
     document.documentElement.dataset.verdict = this.isRevealed ? 'shown' : 'hidden';
-    render(<Shell page={this} />, host.root);
-    // A run that plays writes its address once, so that a reload keeps the changes.
-    if (!host.news.doing && !(this.address && (cursor.isPlaying || cursor.travel))) this.writeAddress();
-  }
-
-  private writeAddress() {
-    this.address = this.hash();
-    if (location.hash !== this.address) history.replaceState(null, '', this.address);
+    keepingFocus(host.root, () => render(<Shell page={this} />, host.root));
+    if (!cursor.isPlaying && !cursor.travel) host.writeAddress();
   }
 }
 

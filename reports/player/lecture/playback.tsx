@@ -16,6 +16,8 @@ const SPEEDS: [label: string, factor: number][] = [
   ['Slow motion × 4', 4],
   ['Slow motion × 20', 20],
 ];
+/** The controls that need all keys for themselves. */
+const FIELDS = 'textarea, input:not([type=range]), select:not(#l-speed)';
 /** The most marks on the scrubber. */
 const MARKS_MAX = 150;
 
@@ -115,7 +117,7 @@ export function useKeys(page: LecturePage, hands: Hands, toggleVerdict: () => vo
       ArrowLeft: back,
       ' ': () => cursor.toggle(),
       v: toggleVerdict,
-      a: () => page.make(...page.moves.endAll()),
+      a: () => page.make(({ moves }) => moves.endAll()),
       Escape: hands.letGo,
       ...Object.fromEntries(Object.entries(TOOL_KEYS).map(([key, tool]) => [key, () => hands.use(tool)])),
       h: () => page.reveal(false),
@@ -125,7 +127,7 @@ export function useKeys(page: LecturePage, hands: Hands, toggleVerdict: () => vo
     const pressed = (event: KeyboardEvent) => {
       const target = event.target as Element;
       const isInView = host.root.getBoundingClientRect().bottom > innerHeight / 2;
-      const isTaken = target.closest(event.key === ' ' ? 'button, a, summary' : 'textarea, [type=text]');
+      const isTaken = target.closest(FIELDS) || (event.key === ' ' && target.closest('button, a, summary'));
       const action = actions[event.key];
       if (!action || !isInView || isTaken || event.defaultPrevented) return;
       if (event.ctrlKey || event.metaKey || event.altKey) return;

@@ -199,7 +199,7 @@ function Head({ page, isOpen, explain, children }: HeadProps) {
       ) : (
         <nav aria-label="Run">
           {children}
-          <button type="button" id="l-link" onClick={(event) => copy(event.currentTarget, page.link())}>
+          <button type="button" id="l-link" onClick={(event) => copy(event.currentTarget, host.link())}>
             Copy link
           </button>
           <button type="button" id="l-debugger" title="All panels, with the verdict (d)" onClick={host.switchView}>
@@ -256,6 +256,11 @@ function Notice({ page }: { page: LecturePage }) {
           Copy
         </button>
       )}
+      {news.retry && (
+        <button type="button" onClick={news.retry}>
+          Try again
+        </button>
+      )}
       {action && (
         <button type="button" onClick={action}>
           {label}
@@ -264,10 +269,8 @@ function Notice({ page }: { page: LecturePage }) {
     </div>
   );
   if (news.wrong) return notice('alert', news.wrong, 'Close', () => news.tell({ wrong: '' }));
-  if (news.doing) return notice('status', news.doing, 'Stop', () => live?.engine.stop());
+  if (news.doing) return notice('status', news.doing, 'Stop', () => live?.stop());
   if (page.scene.coversWholeRun || (cursor.time >= run.from && cursor.time <= run.until)) return null;
   const part = `The recording covers only ${lectureTime(run.from, run.ended)} to ${lectureTime(run.until, run.ended)}.`;
-  // After the end there is nothing to record.
-  const record = () => live?.play(true, Math.floor(Math.min(cursor.time, run.ended * 0.98)));
-  return notice('status', part, 'Record from here', live && record);
+  return notice('status', part, 'Record from here', live && host.record);
 }

@@ -44,7 +44,7 @@ function AllFollowers({ page, hands }: { page: LecturePage; hands: Hands }) {
   if (followers.length < 2) return null;
   const timeOut = () => {
     hands.take(null);
-    page.make(...followers.map((peer) => page.moves.timeout(peer)));
+    page.make(({ moves }) => followers.map((peer) => moves.timeout(peer)));
   };
   return (
     <button type="button" id="l-followers" title="Time out all followers at once, to split the vote." onClick={timeOut}>
@@ -72,7 +72,11 @@ export function Tools({ page, hands }: { page: LecturePage; hands: Hands }) {
       {hands.tool === 'Timeout' && <AllFollowers page={page} hands={hands} />}
       <div>
         {request && (
-          <button type="button" id="l-request" onClick={() => page.make(moves.request(request, 0))}>
+          <button
+            type="button"
+            id="l-request"
+            onClick={() => page.make((current) => [current.moves.request(request, 0)])}
+          >
             Send a request
           </button>
         )}

@@ -1,8 +1,9 @@
 // What a family of models adds to the lecture view: a picture, captions and settings.
 
 import type { ComponentChildren, JSX } from 'preact';
+import type { Edit } from '../state/world.ts';
 import type { Hands } from './hands.ts';
-import type { Edit, Move } from './moves.ts';
+import type { Move } from './moves.ts';
 import type { LecturePage } from './page.tsx';
 import type { Flight, Operation, Run, Step } from './run.ts';
 
@@ -54,7 +55,6 @@ export interface Editor {
   connect(from: string, to: string): void;
   /** Null for a change that belongs to an earlier one; undefined for one that the editor does not know. */
   words(edit: Edit): string | null | undefined;
-  undo(edit: Edit): void;
 }
 
 /** A view of one run. */

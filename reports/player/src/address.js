@@ -45,12 +45,19 @@ export function readAddress(run, beats, hash) {
 /** The start of the recorded part that an address names, if any. */
 export const recordedFrom = (hash) => parse(new URLSearchParams(hash.replace(/^#/, '')).get('from') ?? '');
 
+export const CUT_SHORT = 'This link was cut short, so changes may be missing. Ask for the whole link.';
+
+export function isCutShort(hash) {
+  const parts = new URLSearchParams(hash.replace(/^#/, ''));
+  return parts.has('begin') && !parts.has('end');
+}
+
 /** What an address asks for that this run does not have, in words; empty if there is all. */
 export function missing(run, hash) {
   const parts = new URLSearchParams(hash.replace(/^#/, ''));
   const [time, node] = [parts.get('t'), parts.get('node')];
   const all = [];
-  if (parts.has('begin') && !parts.has('end')) all.push('This link was cut short, so changes may be missing. Ask for the whole link.');
+  if (isCutShort(hash)) all.push(CUT_SHORT);
   if (time !== null && parse(time) === null) all.push(`“${time}” in the address is no time; write it as in #t=5.12s`);
   if (parse(time ?? '') > run.ended && !run.document.sandbox?.is_endless) all.push(`The address says ${time}, but the run ends at ${instant(run.ended, run.ended)}.`);
   const isKnown = Array.from({ length: run.nodes }, (_, own) => run.name(own + 1)).includes(node);

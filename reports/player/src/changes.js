@@ -50,8 +50,8 @@ export function cures(run, node, time) {
 }
 
 /** What can be done to a node: as above, from an instant on. `id` names the fault, so that it can be ended. */
-export function nodeChanges(name, isUp, id) {
-  const line = (fault) => (length, at) => {
+export function nodeChanges(name, isUp) {
+  const line = (fault) => (length, at, id) => {
     const lasts = length === Infinity ? '' : `, duration: Fixed("${exact(length)}")`;
     return `(id: ${id}, when: At("${exact(at)}"), target: Nodes([${quoted(name)}]), fault: ${typeof fault === 'string' ? fault : fault(length)}${lasts})`;
   };

@@ -14,6 +14,9 @@ export function words(line) {
   return found;
 }
 
+/** A word as a shell takes it. */
+export const quoted = (word) => (/^\w[\w.-]*$/.test(word) ? word : `'${word.replace(/^-/, './-').replaceAll("'", "'\\''")}'`);
+
 /** The address of the run that a command makes; null for other commands. */
 export function addressOfCommand(line) {
   const [program, verb, ...rest] = words(line) ?? [];

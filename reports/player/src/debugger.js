@@ -81,9 +81,18 @@ export class Page {
     this.spacetime = new SpaceTime(find('spacetime'), run, kinds);
     this.timeline = new Timeline(find('timeline'), run, this.cursor);
     this.states = new States(find('states'), run, select);
-    this.touch = live && new Touch(run, this.cursor, (change, at) => live.apply(change, at));
+    this.touch = live && new Touch(run, this.cursor, (edit, at) => this.apply(edit, at));
     this.details = new Details(find('details'), run, { select, touch: this.touch, goTo: (event) => this.cursor.toEvent(event) });
     this.wire(select);
+  }
+
+  /** Makes a change. `edit` gets the ID for a new fault when its turn has come. */
+  apply(edit, at) {
+    this.host.writeAddress();
+    this.live.change((world) => {
+      const id = Math.max(-1, ...this.host.page.run.document.fault_lines) + 1;
+      return { world: world.with({ made: [...world.made, edit(id)] }), at };
+    });
   }
 
   wire(select) {
@@ -102,8 +111,7 @@ export class Page {
       this.mentions = mentions(run, find('word').value.trim());
       this.changed();
     });
-    // After the end there is nothing to record.
-    find('record').addEventListener('click', () => this.live.play(true, Math.floor(Math.min(cursor.time, run.ended * 0.98))));
+    find('record').addEventListener('click', () => this.host.record());
     const click = (part, otherwise) => (event) => {
       const thing = part.hit(event);
       if (thing?.client) {
@@ -141,7 +149,7 @@ export class Page {
   }
 
   /** Goes on where the last page was: the same moment, selection and filters in another world. */
-  goOn({ time, isPlaying, sent = null, selected, hidden = [], choices = [], word = '', lengths, isWhyOpen = false }) {
+  goOn({ time, isPlaying, sent = null, selected, hidden = [], choices = [], word = '', lengths, isWhyOpen = false }, changedAt) {
     const { run, cursor } = this;
     this.why.show(isWhyOpen);
     if (this.touch && lengths) this.touch.length = lengths;
@@ -157,18 +165,22 @@ export class Page {
     const isKnown = selected?.node < run.nodes || run.operationAt.has(selected?.operation);
     this.selected = flight ? { flight: flight.place } : isKnown ? selected : null;
     // A fault is injected after all that was shown.
-    cursor.seek(Math.max(time, this.live?.changedAt ?? 0));
+    cursor.seek(Math.max(time, changedAt));
     if (isPlaying) cursor.toggle();
   }
 
-  /** Goes to the moment of an address; answers whether there is one. */
+  /** The address of this moment. */
+  hash() {
+    return address(this.run, this.cursor, this.selected) + this.host.address();
+  }
+
+  /** Goes to the moment of an address. */
   open(hash) {
     const found = readAddress(this.run, this.cursor.beats, hash);
-    if (!found || hash === this.address) return found !== null;
+    if (!found) return;
     this.selected = found.selected;
     if (found.event === null) this.cursor.seek(found.time);
     else this.cursor.toEvent(found.event);
-    return true;
   }
 
   select(thing) {
@@ -232,8 +244,7 @@ export class Page {
     this.timeline.draw();
     if (!this.cursor.isPlaying && !this.cursor.travel) {
       this.describe(view);
-      this.address = address(this.run, this.cursor, this.selected) + this.host.address();
-      if (location.hash !== this.address) history.replaceState(null, '', this.address);
+      this.host.writeAddress();
     }
   }
 
@@ -275,13 +286,13 @@ export class Page {
 }
 
 /** Puts the panel with the scenario behind its button. */
-export function offer(live, editor) {
+export function offer(live, panel) {
   const button = find('edit');
   const [box, isLive] = live ? [find('scenario'), true] : [find('unbuilt'), false];
   button.hidden = false;
   button.setAttribute('aria-expanded', !box.hidden);
   button.addEventListener('click', async () => {
-    if (isLive) await editor.toggle();
+    if (isLive) await panel.toggle();
     else box.toggleAttribute('hidden');
     button.setAttribute('aria-expanded', !box.hidden);
   });

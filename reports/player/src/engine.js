@@ -9,6 +9,8 @@ const REQUESTS_MAX = 4;
 /** The page unpacks this many bytes of the engine at a time, and handles its events in between. */
 const SLICE_BYTES = 32_768;
 
+export const SERVER_ENDED = 'The server of this page has ended. To go on with this run, open it in a terminal:';
+
 /** Sends a request to an instance of the engine and returns its reply, as text. */
 export function ask({ memory, request_buffer: room, handle, reply_buffer: place, reply_length: length }, request) {
   const bytes = new TextEncoder().encode(JSON.stringify(request));
@@ -46,6 +48,10 @@ function serve(send) {
 
 /** A scenario that cannot run, with the engine's explanation. `span` is the place in the scenario's text, if any. */
 export class Refusal extends Error {
+  /**
+   * @param {string} message
+   * @param {import('../generated/teaching.ts').Span | null} span
+   */
   constructor(message, span = null) {
     super(message);
     this.span = span;
@@ -150,22 +156,28 @@ class WasmEngine extends Engine {
     super();
     [this.load, this.isShared] = [load, isShared];
     this.workers = [];
-    this.stops = 0;
+    /** Rejects the requests that wait for the module. */
+    this.waiting = new Set();
   }
 
   /** Workers, as many as wanted and sensible. The engine is loaded and unpacked when it is first needed. */
   async staff(wanted) {
-    const { stops } = this;
-    this.module ??= await this.findModule();
-    if (stops !== this.stops) throw new Stopped('stopped');
+    this.module ??= await new Promise((resolve, reject) => {
+      this.waiting.add(reject);
+      this.findModule().then(resolve, reject).finally(() => this.waiting.delete(reject));
+    });
     const count = Math.min(wanted, navigator.hardwareConcurrency || 2, WORKERS_MAX);
     while (this.workers.length < count) this.workers.push(new EngineWorker(this.module));
     return this.workers.slice(0, count);
   }
 
+  get owner() {
+    return this.isShared ? lessonWindow() : window;
+  }
+
   /** After a failed download, the next request tries again. */
   findModule() {
-    const owner = this.isShared ? lessonWindow() : window;
+    const { owner } = this;
     owner.squallModule ??= compile(this.load).catch((trouble) => {
       delete owner.squallModule;
       throw trouble;
@@ -173,9 +185,11 @@ class WasmEngine extends Engine {
     return owner.squallModule;
   }
 
-  /** The next request starts new workers. */
+  /** The next request starts new workers, and a new download if this one has not ended. */
   stop() {
-    this.stops += 1;
+    if (this.waiting.size > 0) delete this.owner.squallModule;
+    this.waiting.forEach((reject) => reject(new Stopped('stopped')));
+    this.waiting.clear();
     this.workers.splice(0).forEach((worker) => worker.end(new Stopped('stopped')));
   }
 }
@@ -191,7 +205,7 @@ class Batch {
     const response = await fetch(this.url, { method: 'POST', body: JSON.stringify(request) }).catch(() => null);
     const reply = await (response?.ok ? response.json().catch(() => null) : response?.text());
     if (this.isStopped) throw new Stopped('stopped');
-    if (!reply) throw new Error('The server of this page has ended. Start `squall play` again to change the run.');
+    if (!reply) throw new Error(SERVER_ENDED);
     if (!response.ok) throw new Refusal(reply);
     return checked(reply);
   }
@@ -222,13 +236,18 @@ class ServerEngine extends Engine {
   }
 }
 
+let hasTriedDownload = false;
+
 /** Loads the script of a site, which defines the packed engine. Unlike `fetch`, this also works from a disk. */
 function loadShared(url) {
   return new Promise((resolve, reject) => {
     const script = document.createElement('script');
-    script.src = url;
-    script.onload = () => resolve(globalThis.squallEngine);
-    script.onerror = () => reject(new Error(`Cannot load the simulator from ${script.src}, so the run stays as it is.`));
+    // With the same URL, another attempt would wait for a download that hangs, or get a damaged one from the cache.
+    script.src = hasTriedDownload ? `${url}&${Date.now()}` : url;
+    hasTriedDownload = true;
+    script.onerror = () => reject(new Error('The download of the simulator has failed. Check your connection.'));
+    // A script that was cut off defines nothing.
+    script.onload = () => (globalThis.squallEngine ? resolve(globalThis.squallEngine) : script.onerror());
     document.head.append(script);
   });
 }

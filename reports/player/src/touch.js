@@ -11,7 +11,7 @@ function lengths(least, most) {
 }
 
 export class Touch {
-  /** `apply` takes a line and the list that it belongs to: `faults` or `changes`. */
+  /** `apply` is that of `Page` in debugger.js. */
   constructor(run, cursor, apply) {
     [this.run, this.cursor, this.apply] = [run, cursor, apply];
     const { usual } = run.flights;
@@ -42,8 +42,7 @@ export class Touch {
       box.appendChild(document.createElement('p')).textContent = `${why} Go back to change this node.`;
       return;
     }
-    const id = Math.max(-1, ...run.document.fault_lines) + 1;
-    const row = this.buttons(box, 'faults', nodeChanges(name, isUp, id), 'for');
+    const row = this.buttons(box, 'faults', nodeChanges(name, isUp), 'for');
     if (isUp) this.add(row, 'changes', timeoutOf(name));
     if (this.run.document.clients.length > 0) this.add(row, 'requests', requestTo(name));
   }
@@ -66,9 +65,9 @@ export class Touch {
     [button.type, button.textContent, button.title] = ['button', label, title];
     button.addEventListener('click', () => {
       const now = this.now();
-      const change = { list, line: line(this.length[list], now) };
+      const length = this.length[list];
       // What a message is told may be before this instant.
-      this.apply(change, isTimed ? now : 0);
+      this.apply((id) => ({ list, line: line(length, now, id) }), isTimed ? now : 0);
     });
   }
 

@@ -33,8 +33,16 @@ async function play(frame, command) {
   if (PUZZLES.includes(name)) {
     assert.equal(await frame.getAttribute('#l-puzzle', 'data-solved'), 'false', name);
     const { link } = JSON.parse(shell(`squall run ${name} --solution --json`).stdout).puzzle;
-    await frame.evaluate((hash) => location.assign(hash), link.slice(link.indexOf('#')));
-    return frame.waitForSelector('#l-puzzle[data-solved="true"] #l-answer:has-text("✓ Solved")');
+    const solved = link.slice(link.indexOf('#'));
+    await frame.evaluate((hash) => location.assign(hash), solved);
+    await frame.waitForSelector('#l-puzzle[data-solved="true"]');
+    assert.ok(!(await solvedIn(frame.page())).includes(name), "another student's link does not count");
+    await frame.evaluate((hash) => location.assign(hash), solved.replace(/&prediction=[^&]*/, ''));
+    await frame.locator('#l-prediction button').first().click();
+    const hasVariants = (await frame.locator('#l-student').count()) > 0;
+    const state = hasVariants ? '✓ Goal reached, as practice' : '✓ Solved';
+    await frame.waitForSelector(`#l-answer:has-text("${state}")`);
+    return assert.equal(await frame.locator('#l-hand-in').count(), hasVariants ? 0 : 1);
   }
   const before = await frame.evaluate(() => location.hash);
   for (let step = 0; step < 2; step += 1) await frame.dispatchEvent('#l-next', 'click');

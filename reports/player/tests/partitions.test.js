@@ -82,7 +82,10 @@ test('a one-way partition shows its direction, and a click on a link heals it', 
 
 test('a request to a node that takes none gets advice', async () => {
   await player.visit('#t=0s&scenario=log/unclean-election&requests=1s controller0 write');
-  assert.match(await player.notice(), /^controller0 takes no requests from clients; send it to \w+/);
+  assert.match(
+    await player.notice(),
+    /^The link is not open.*\ncontroller0 takes no requests from clients; send it to \w+/,
+  );
 });
 
 test('the end of one cut names its link, and tells what remains', async () => {

@@ -30,7 +30,7 @@ test('the policies of a file survive the editor and travel in a link', async () 
   await player.touch('#l-edit');
   await page.getByLabel('Service', { exact: true }).selectOption('users');
   await field('Timeout').fill('300ms');
-  assert.equal(await field('Attempts').count(), 0);
+  assert.equal(await field('Retries').count(), 0);
   await player.press('Enter');
   await page.click('#l-link');
   await page.waitForSelector('#l-link:text("Copied")');

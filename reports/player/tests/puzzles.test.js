@@ -115,6 +115,32 @@ test('a student solves the variant of a name, and `grade` marks the link', async
   assert.equal(rows[0].puzzle.prediction.right, false);
 });
 
+test('homework asks for the name before the first move, and Back restores the moves of another name', async () => {
+  const file = join(folder, 'homework.ron');
+  writeFileSync(
+    file,
+    spawnSync(process.env.SQUALL, ['grade', '--puzzle', 'puzzle/quorum-forgetful', '--handout']).stdout,
+  );
+  const own = await serve(file);
+  const player = await lecture(`${own.address}#t=1s`);
+  const { page } = player;
+  await player.touch('[data-peer="2"]');
+  assert.deepEqual(
+    [await player.changes(), await player.notice()],
+    [[], 'Enter your name first. It selects your variant of the puzzle.'],
+  );
+  await page.fill('#l-name', 'student-1');
+  await player.press('Enter');
+  await player.touch('[data-peer="2"]');
+  await page.click('#l-student summary');
+  await page.fill('#l-name', 'student-2');
+  await player.press('Enter');
+  assert.deepEqual(await player.changes(), []);
+  await page.goBack();
+  await page.locator('#l-changes', { hasText: 'Crash n1' }).waitFor();
+  await Promise.all([player.end(), own.stop()]);
+});
+
 test("a lecturer's puzzle travels in its link, and an edit of it is noticed", async () => {
   const file = join(folder, 'week-3.ron');
   const scenario = readFileSync(new URL('cap-old-value.ron', LIBRARY), 'utf8');

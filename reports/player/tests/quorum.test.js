@@ -95,7 +95,7 @@ test('a crash of two replicas without disks solves a puzzle, and the caption say
     await player.seek(time);
     for (const peer of [2, 3]) await player.touch(`[data-peer="${peer}"]`);
   }
-  assert.match(await player.page.textContent('#l-answer'), /Solved/);
+  assert.match(await player.page.textContent('#l-answer'), /Goal reached/);
   await player.stepTo(/n1 acknowledged the write but no longer has it/);
   await player.end();
   await stop();

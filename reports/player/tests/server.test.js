@@ -39,7 +39,7 @@ test('the server runs the change of a link, stops an endless run, and is missed 
   await page.getByRole('button', { name: 'Stop', exact: true }).click();
   assert.deepEqual(await (await endless.response())?.json(), { error: 'stopped' });
   await player.settled();
-  assert.equal(await player.notice(), '');
+  assert.match(await player.notice(), /You have stopped its run/);
 
   await change('run.duration=300ms');
   await shows('run.duration=300ms');
@@ -51,6 +51,7 @@ test('the server runs the change of a link, stops an endless run, and is missed 
   await server.stop();
   await change('run.duration=400ms');
   await page.locator('.l-notice', { hasText: 'The server of this page has ended' }).waitFor();
+  assert.match((await page.textContent('#l-command')) ?? '', /^squall play '#t=.*run\.duration%3D300ms'$/);
   await player.end();
 });
 

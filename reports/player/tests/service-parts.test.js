@@ -88,10 +88,10 @@ test('the editor keeps the short forms, pools and subscriptions', async () => {
   await choose('users');
   await enter('Timeout', '2s');
   await choose('billing');
-  await enter('Work time', '5ms');
+  await enter('Work', '5ms');
   assert.deepEqual(await player.changes(), [
     'Set the timeout from users to api to 2s',
-    'Set the work time of billing to 5ms',
+    'Set the work of billing to 5ms',
   ]);
   assert.match(await gauge(player, 'pool db'), /\/4/);
   await player.touch('button:text-is("Remove billing")');

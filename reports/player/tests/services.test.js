@@ -118,7 +118,7 @@ test('the editor changes, adds, connects and removes services', async () => {
   await enter('Workers', '0');
   assert.equal(await player.notice(), 'Workers: at least 1');
   await enter('Workers', '8');
-  await enter('Work time', '100ms');
+  await enter('Work', '100ms');
   await enter('New service', 'db');
   await enter('New service', 'cache');
   await enter('Timeout', '5ms');
@@ -127,7 +127,7 @@ test('the editor changes, adds, connects and removes services', async () => {
   assert.equal(await page.locator('.s-edge').count(), 4);
   await page.reload();
   await player.settled();
-  const tuned = ['Set the workers of shop to 8', 'Set the work time of shop to 100ms'];
+  const tuned = ['Set the workers of shop to 8', 'Set the work of shop to 100ms'];
   const cache = ['Add cache', 'Set the timeout from shop to cache to 5ms'];
   assert.deepEqual(await player.changes(), [...tuned, 'Add db', ...cache, 'Connect cache to db']);
   // The call to the cache moves up in the shop's steps, and keeps its timeout.
@@ -165,16 +165,16 @@ test('the editor understands overrides in any form that the engine takes', async
   assert.equal(await field('Work (median)').inputValue(), '2ms');
   await enter('Work (median)', '4ms');
   await field('Service').selectOption('shop');
-  assert.equal(await field('Instances').inputValue(), '2');
-  await enter('Attempts', '2');
+  assert.equal(await field('Replicas').inputValue(), '2');
+  await enter('Retries', '1');
   await player.touch('button:text-is("Disconnect")');
-  const kept = ['Set shop.instances to 2', 'Set the work time of shop to 3ms'];
+  const kept = ['Set shop.instances to 2', 'Set the work of shop to 3ms'];
   assert.deepEqual(await player.changes(), [
     kept[0],
     'Add db',
     kept[1],
-    'Set the work time of db to 4ms',
-    'Set the attempts from shop to db to 2',
+    'Set the work of db to 4ms',
+    'Set the retries from shop to db to 1',
     'Disconnect shop from db',
   ]);
   await player.touch('[aria-label="Undo: Add db"]');

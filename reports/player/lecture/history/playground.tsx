@@ -4,6 +4,7 @@ import './history.css';
 import { render } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { copy } from '../../src/copy.js';
+import { writeAddress } from '../../state/address-bar.ts';
 import type { Options } from '../options.ts';
 import { type Bar, EXAMPLES, format, fresh, KEYS, letter, objection, parse, unusedValue, VALUES } from './bars.ts';
 import { Board } from './board.tsx';
@@ -42,7 +43,7 @@ function Playground({ host, initial }: { host: Host; initial: string }) {
   const verdictOf = (name: Model) => (isRevealed ? judged?.models.find((own) => own.model === name) : undefined);
   const verdict = verdictOf(model);
   const address = `#history=${format(bars)}${isRevealed ? '' : '&verdict=hidden'}`;
-  useLayoutEffect(() => history.replaceState(null, '', address + (options.isEmbedded ? '&embed' : '')), [address]);
+  useLayoutEffect(() => writeAddress(address + (options.isEmbedded ? '&embed' : ''), false), [address]);
   const put = (index: number, bar: Bar | null) => {
     const others = bars.toSpliced(index, 1);
     const [next, why] = bar ? [others.toSpliced(index, 0, bar), objection(others, bar)] : [others, ''];

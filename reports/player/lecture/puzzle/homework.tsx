@@ -1,18 +1,7 @@
 // The parts of a puzzle's panel that make it homework: the student's name, and the prediction.
 
 import type { LecturePage } from '../page.tsx';
-import type { Homework, Prediction, Puzzle } from './puzzle.ts';
-
-/** Shows the run with another name or prediction. If it cannot run, both stay as they were. */
-function update(page: LecturePage, change: Partial<Homework>) {
-  page.change(async (live) => {
-    const before = { ...live.world };
-    const isSameRun = change.student === undefined;
-    // Another variant needs other moves, and may have its own seed.
-    Object.assign(live.world, change, isSameRun ? {} : { made: [], seed: null });
-    if (!(await live.play(isSameRun, isSameRun ? page.run.from : 0))) Object.assign(live.world, before);
-  });
-}
+import { awaitsName, type Prediction, type Puzzle } from './puzzle.ts';
 
 export function Student({ page, puzzle }: { page: LecturePage; puzzle: Puzzle }) {
   const { student, variant, variants } = puzzle;
@@ -20,25 +9,25 @@ export function Student({ page, puzzle }: { page: LecturePage; puzzle: Puzzle })
     event.preventDefault();
     const typed = String(new FormData(event.target as HTMLFormElement).get('student'));
     const name = typed.normalize().trim() || null;
-    if (name !== student) update(page, { student: name });
+    if (name === student) return;
+    // Another variant needs other moves, and may have its own seed.
+    page.change((_, world) => ({
+      world: world.with({ student: name, made: [], seed: null }),
+      from: 0,
+      startsOver: true,
+    }));
   };
   return (
     <div id="l-student">
-      <details key={student}>
+      <details key={student} open={awaitsName(page.run.document)}>
         <summary>
           {student ? `${student}: variant ${variant?.number} of ${variants}` : 'Homework? Enter your name first'}
         </summary>
         <form onSubmit={submit}>
-          <label for="l-name">Your name or ID, as on the class list. A new name takes back your moves.</label>
-          <input
-            id="l-name"
-            name="student"
-            defaultValue={student ?? ''}
-            maxLength={100}
-            autocomplete="off"
-            // The player's keys must not act on a name.
-            onKeyDown={(event) => event.stopPropagation()}
-          />
+          <label for="l-name">
+            Your name or ID, as on the class list. A new name takes back your moves, and Back restores them.
+          </label>
+          <input id="l-name" name="student" defaultValue={student ?? ''} maxLength={100} autocomplete="off" />
           <button type="submit">Get my variant</button>
         </form>
       </details>
@@ -49,6 +38,8 @@ export function Student({ page, puzzle }: { page: LecturePage; puzzle: Puzzle })
 
 export function Question({ page, prediction }: { page: LecturePage; prediction: Prediction }) {
   const { question, choices, given, right, answer, explanation } = prediction;
+  const predict = (choice: string) =>
+    page.change((_, world) => (world.prediction === null ? { world: world.with({ prediction: choice }) } : null));
   if (given === null) {
     return (
       <fieldset id="l-prediction" aria-labelledby="l-question">
@@ -56,7 +47,7 @@ export function Question({ page, prediction }: { page: LecturePage; prediction: 
           <b>Predict:</b> {question} <small>You have one try.</small>
         </p>
         {choices.map((choice) => (
-          <button key={choice} type="button" onClick={() => update(page, { prediction: choice })}>
+          <button key={choice} type="button" onClick={() => predict(choice)}>
             {choice}
           </button>
         ))}

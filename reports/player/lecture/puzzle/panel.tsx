@@ -7,10 +7,11 @@ import type { LecturePage } from '../page.tsx';
 import { Settings } from '../settings.tsx';
 import { Question, Student } from './homework.tsx';
 import { markSolved } from './progress.ts';
-import type { Puzzle } from './puzzle.ts';
+import { lacksName, type Puzzle } from './puzzle.ts';
 
 const awaitsPrediction = ({ prediction }: Puzzle) => prediction?.given === null;
 const isSolved = (puzzle: Puzzle) => puzzle.solved && !awaitsPrediction(puzzle);
+const canHandIn = (puzzle: Puzzle) => isSolved(puzzle) && !lacksName(puzzle);
 
 /** A long panel scrolls, and would hide a hint that has just opened. */
 const bringIntoView = (element: HTMLElement | null) => element?.scrollIntoView({ block: 'nearest' });
@@ -20,7 +21,8 @@ export function PuzzlePanel({ page, puzzle }: { page: LecturePage; puzzle: Puzzl
   const [solved, isAsking] = [isSolved(puzzle), awaitsPrediction(puzzle)];
   const question = prediction && <Question page={page} prediction={prediction} />;
   useLayoutEffect(() => {
-    if (solved) markSolved(scenario);
+    // A link that is solved when it opens may be anybody's.
+    if (solved && page.host.live?.last?.cause === 'gesture') markSolved(scenario);
   }, [solved, scenario]);
   // The panel outlasts a run, so a hint is open only for the puzzle where it was asked for.
   const [hinted, setHinted] = useState<string | null>(null);
@@ -38,8 +40,9 @@ export function PuzzlePanel({ page, puzzle }: { page: LecturePage; puzzle: Puzzl
         <Settings settings={settings.map((own) => ({ ...own, value: own.value ?? '' }))} onChoose={choose} />
       )}
       <Answer puzzle={puzzle} />
+      {solved && lacksName(puzzle) && <p>To hand this puzzle in, enter your name and solve your own variant.</p>}
       <div class="l-puzzle-actions">
-        {solved && <HandIn id="l-hand-in" link={page.host.link} />}
+        {canHandIn(puzzle) && <HandIn id="l-hand-in" link={page.host.link} />}
         {hint && !solved && (
           <button
             type="button"
@@ -76,7 +79,8 @@ function HandIn({ id, link }: { id: string; link(): string }) {
 
 function stateOf(puzzle: Puzzle): string {
   if (!puzzle.solved) return 'Not solved yet';
-  return awaitsPrediction(puzzle) ? 'Predict to finish' : '✓ Solved';
+  if (awaitsPrediction(puzzle)) return 'Predict to finish';
+  return lacksName(puzzle) ? '✓ Goal reached, as practice' : '✓ Solved';
 }
 
 /** On a phone, the panel is below the picture. This line stays in sight, and leads there. */
@@ -85,7 +89,7 @@ export function PuzzleBar({ puzzle, link }: { puzzle: Puzzle; link(): string }) 
   return (
     <div id="l-puzzle-bar" data-solved={isSolved(puzzle)}>
       <strong>{stateOf(puzzle)}</strong>
-      {isSolved(puzzle) && <HandIn id="l-bar-hand-in" link={link} />}
+      {canHandIn(puzzle) && <HandIn id="l-bar-hand-in" link={link} />}
       <button type="button" id="l-to-panel" onClick={toPanel}>
         {awaitsPrediction(puzzle) ? 'Predict ↓' : puzzle.moves_used > 0 ? 'Your moves ↓' : 'Details ↓'}
       </button>

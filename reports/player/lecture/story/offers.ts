@@ -3,7 +3,7 @@
 import type { PageAction } from '../../generated/teaching.ts';
 import { escaped } from '../../src/address.js';
 import { exact } from '../../src/time.js';
-import type { Edit } from '../moves.ts';
+import type { Edit } from '../../state/world.ts';
 import type { LecturePage } from '../page.tsx';
 
 type Overrides = Extract<PageAction, { kind: 'set' }>;
@@ -26,25 +26,19 @@ export function take(page: LecturePage, action: PageAction) {
   location.hash = `#${view}scenario=${escaped(action.scenario)}`;
 }
 
-/** The seed that a page had before it took an offer with a seed of its own. */
-const earlierSeeds = new WeakMap<LecturePage, string | null>();
-
 /** The author describes each offer alone, so it replaces the others. The viewer's own changes stay. */
-function toggle(page: LecturePage, offer: Overrides) {
-  const added = isApplied(page, offer) ? [] : offer.lines.map((line) => ({ list: 'set', line }));
-  const made = [...page.edits.filter((edit) => !isOffered(page, edit)), ...added];
-  page.change(async (live) => {
-    const earlier = earlierSeeds.get(page);
-    if (page.isEndless && !offer.changes_seed && earlier === undefined) return live.remake(made);
-    const before = { ...live.world };
-    const setsSeed = offer.changes_seed && added.length > 0;
+function toggle(shown: LecturePage, offer: Overrides) {
+  shown.change((page, world) => {
+    const { run, edits, cursor, isEndless } = page;
+    const added = isApplied(page, offer) ? [] : offer.lines.map((line) => ({ list: 'set', line }));
+    const made = [...edits.filter((edit) => !isOffered(page, edit)), ...added];
+    const hadSeed = run.document.header?.changes.some(
+      ({ action }) => action?.kind === 'set' && action.changes_seed && isApplied(page, action),
+    );
+    const ownSeed = hadSeed ? world.scenario.seed : world.seed;
     // Without a seed, the world has that of its scenario and overrides.
-    let seed = offer.changes_seed ? null : before.seed;
-    if (!setsSeed && earlier !== undefined) seed = earlier;
-    Object.assign(live.world, { made, seed });
+    const changed = world.with({ made, seed: offer.changes_seed && added.length > 0 ? null : ownSeed });
     // Another part of the changed run may matter, so the engine chooses the recording anew.
-    if (!(await live.play(false))) Object.assign(live.world, before);
-    else if (!setsSeed) earlierSeeds.delete(page);
-    else if (earlier === undefined) earlierSeeds.set(page, before.seed);
+    return isEndless ? { world: changed } : { world: changed, from: null, startsOver: cursor.time === run.from };
   });
 }

@@ -83,7 +83,7 @@ export async function campaign(family: Family): Promise<string> {
     assert.equal(start.viewName, view, `the view of ${scenario}`);
     const read = (page: LecturePage) => {
       check?.(page.run);
-      judge.read(page, world.link() + page.host.options.address());
+      judge.read(page, world.with({ made: page.edits }).link() + page.host.options.address());
     };
     read(start);
     for (let seed = 1; seed <= Number(games ?? 1); seed += 1) {

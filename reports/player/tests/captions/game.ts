@@ -6,14 +6,14 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { type Move, Moves } from '../../lecture/moves.ts';
-import { News } from '../../lecture/news.ts';
 import { Options } from '../../lecture/options.ts';
 import { type Host, LecturePage } from '../../lecture/page.tsx';
 import { activeClients, nodePeers } from '../../lecture/places.ts';
 import type { Run } from '../../lecture/run.ts';
 import { Refusal } from '../../src/engine.js';
 import { Run as RecordedRun } from '../../src/run.js';
-import { World } from '../../src/world.js';
+import { News } from '../../state/news.ts';
+import { World } from '../../state/world.ts';
 import type { Scenario } from './oracle.ts';
 
 /** The changed runs of one game. Each adds a gesture to the one before. */
@@ -81,18 +81,19 @@ function gesture({ run, edits, scene, steps }: LecturePage, random: () => number
   return pick(all) ?? [];
 }
 
-/** Yields the page after each gesture of a game, which changes `world`. */
+/** Yields the page after each gesture of a game in `world`. */
 export async function* game(world: World, start: LecturePage, seed: number) {
   const random = stream(`${start.run.document.scenario} ${seed}`);
   let page = start;
   for (let made = 0, tries = 0; made < GESTURES && tries < 20 * GESTURES; tries += 1) {
     const added = gesture(page, random).flatMap(({ add }) => add ?? []);
     if (added.length === 0) continue;
-    world.made = [...page.edits, ...added];
     // Some nodes take no requests, such as a log's controller. The page then keeps its run.
-    const next = await play(world, start.host.options.address()).catch((trouble) => {
-      if (!(trouble instanceof Refusal) || !trouble.message.includes('takes no requests')) throw trouble;
-    });
+    const next = await play(world.with({ made: [...page.edits, ...added] }), start.host.options.address()).catch(
+      (trouble) => {
+        if (!(trouble instanceof Refusal) || !trouble.message.includes('takes no requests')) throw trouble;
+      },
+    );
     if (!next) continue;
     [page, made] = [next, made + 1];
     yield page;

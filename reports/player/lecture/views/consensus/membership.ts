@@ -2,7 +2,8 @@
 
 import { exact, lectureTime } from '../../../src/time.js';
 import { listed } from '../../../src/words.js';
-import type { Edit, Move } from '../../moves.ts';
+import type { Edit } from '../../../state/world.ts';
+import type { Move } from '../../moves.ts';
 import type { Configuration, MembershipControl, Verb } from './facts.ts';
 import { mostUpToDate } from './logs.ts';
 import { KEY, MAJOR, nameOf, type Source, type Told, told } from './story.ts';

@@ -1,22 +1,22 @@
 // The viewer's changes of the graph of services, written as overrides.
 
 import type { Item } from '../../../generated/teaching.ts';
-import type { Edit } from '../../moves.ts';
-import type { LecturePage } from '../../page.tsx';
+import { Refusal } from '../../../src/engine.js';
 import type { Graph, Service } from './graph.ts';
-import { isSame, itemsOf, type Outline, type Path, pathText } from './outline.ts';
-import { calleeOf, NO_STEP, without } from './overrides.ts';
+import { find, itemsOf, type Outline, type Path } from './outline.ts';
+import { calleeOf, isNoStep, NO_STEP } from './overrides.ts';
+import { workTimeOf } from './work.ts';
 
 /** A path with its new value. */
-type Assignment = [path: Path, value: string];
+export type Assignment = [path: Path, value: string];
 
+/** The assignments for each action in the editor. A method throws a `Refusal` if its action is impossible. */
 export class Design {
   readonly graph: Graph;
   readonly outline: Outline;
-  private readonly page: LecturePage;
 
-  constructor(page: LecturePage, graph: Graph, outline: Outline) {
-    [this.page, this.graph, this.outline] = [page, graph, outline];
+  constructor(graph: Graph, outline: Outline) {
+    [this.graph, this.outline] = [graph, outline];
   }
 
   /** The path of a service, or of a value below it. */
@@ -24,93 +24,97 @@ export class Design {
     return [...this.outline.root, 'services', name, ...below];
   }
 
-  /** Undefined for the users, a topic or a database. */
-  steps(name: string): Item[] | undefined {
-    return itemsOf(this.outline.at(this.path(name, 'steps')));
+  isService(name: string): boolean {
+    return this.outline.at(this.path(name)) !== undefined;
   }
 
-  /** The path of a step after the last one. */
-  nextStep(name: string): Path {
-    return this.path(name, 'steps', this.steps(name)?.length ?? 0);
+  /** The position and the content of a service's first step of a kind. */
+  step(name: string, kind: 'Work' | 'Fail'): { index: number; content: Item | undefined } {
+    const steps = this.steps(name);
+    const index = steps.findIndex((step) => find(step, kind) && !isNoStep(step));
+    return { index, content: find(steps[index], kind) };
   }
 
-  /** The paths of a service's calls, apart from those within another step. */
-  calls({ name, isEntry }: Service): Path[] {
-    const list = isEntry ? this.userCalls : this.path(name, 'steps');
-    const items = this.outline.at(list)?.parts ?? [];
-    if (isEntry) return items.map(([index]) => [...list, index]);
-    return items.filter(([, step]) => calleeOf(step)).map(([index]) => [...list, index, 'Call']);
+  setWork(name: string, text: string): Assignment[] {
+    return this.setStep(name, 'Work', workTimeOf(this.step(name, 'Work').content).withTime(text || '0'));
   }
 
-  /** Sets a value in place of its earlier override. `label` names it in a refusal. */
-  choose(label: string, path: Path, value: string) {
-    const others = this.page.edits.filter((edit) => !isSame(this.outline.overrideOf(edit)?.path ?? [], path));
-    this.make(label, [[path, value]], others);
+  setErrors(name: string, text: string): Assignment[] {
+    return this.setStep(name, 'Fail', JSON.stringify(text || '0%'));
   }
 
   /** The users get the new service in front of the one that they call. */
-  add(from: Service, name: string) {
-    if (!/^[a-z][\w-]*$/.test(name)) return this.refuse('Begin the name with a small letter, and use no spaces.');
-    if (this.outline.at(this.path(name))) return this.refuse(`The name ${name} is taken.`);
+  add(caller: string, name: string): Assignment[] {
+    const from = this.named(caller);
+    if (!/^[a-z][\w-]*$/.test(name)) throw new Refusal('Begin the name with a small letter, and use no spaces.');
+    if (this.isService(name)) throw new Refusal(`The name ${name} is taken.`);
     const next = from.isEntry ? `,${callTo(this.graph.outOf(from)[0]?.to.name)}` : '';
-    const service = `(workers:4,steps:[Work(Fixed("10ms"))${next}])`;
-    this.make(`Cannot add ${name}`, [[this.path(name), service], this.call(from, name)]);
+    return [[this.path(name), `(workers:4,steps:[Work(Fixed("10ms"))${next}])`], this.call(from, name)];
   }
 
-  connect(from: Service, to: Service) {
-    if (!from.isEntry && !this.steps(from.name)) this.refuse(`${from.name} has no steps that could make a call.`);
-    else if (to.isEntry) this.refuse('The users take no calls.');
-    else if (this.graph.outOf(from).some((edge) => edge.to === to))
-      this.refuse(`${from.name} calls ${to.name} already.`);
-    else this.make(`Cannot connect ${from.name} to ${to.name}`, [this.call(from, to.name)]);
+  connect(caller: string, callee: string): Assignment[] {
+    const [from, to] = [this.named(caller), this.named(callee)];
+    if (!from.isEntry && !this.isService(caller)) throw new Refusal(`${caller} has no steps that could make a call.`);
+    if (to.isEntry) throw new Refusal('The users take no calls.');
+    if (this.graph.outOf(from).some((edge) => edge.to === to)) throw new Refusal(`${caller} calls ${callee} already.`);
+    return [this.call(from, callee)];
   }
 
-  disconnect(step: Path) {
-    this.make('Cannot disconnect', [[step, NO_STEP]]);
+  /** `call` is the path of a step's call, which must still go to `callee`. */
+  disconnect(call: Path, callee: string): Assignment[] {
+    this.requireCall(call, callee);
+    return [[call.slice(0, -1), NO_STEP]];
   }
 
-  remove(service: Service) {
-    const assignments: Assignment[] = [[this.path(service.name, 'steps'), '[]']];
-    for (const { from, calls, subscriptions } of this.graph.into(service).filter((edge) => edge.from !== service)) {
-      if (from.isEntry) return this.refuse(`The users call ${service.name}. Connect them to another service first.`);
-      if (subscriptions.length > 0)
-        return this.refuse(
-          `${service.name} subscribes to ${from.name}. Remove the subscription in the debugger’s text.`,
-        );
-      if (calls.some(({ path }) => !path))
-        return this.refuse(`The call from ${from.name} is part of another step. Remove it in the debugger’s text.`);
-      this.steps(from.name)?.forEach((step, index) => {
-        if (calleeOf(step) === service.name) assignments.push([this.path(from.name, 'steps', index), NO_STEP]);
-      });
+  /** Sets a word of a call, such as `timeout`. */
+  setWord(call: Path, callee: string, word: string, value: string): Assignment[] {
+    this.requireCall(call, callee);
+    return [[[...call, word], value]];
+  }
+
+  remove(name: string): Assignment[] {
+    const assignments: Assignment[] = [[this.path(name, 'steps'), '[]']];
+    for (const { path } of this.outline.calls.filter(({ to }) => to.split('/')[0] === name)) {
+      const [, , kind, caller] = path;
+      if (kind === 'users') throw new Refusal(`The users call ${name}. Connect them to another service first.`);
+      if (kind === 'topics')
+        throw new Refusal(`${name} subscribes to ${caller}. Remove the subscription in the debugger’s text.`);
+      if (caller === name) continue;
+      if (calleeOf(this.outline.at(path.slice(0, -1))) !== name)
+        throw new Refusal(`The call from ${caller} is no step of its own. Remove it in the debugger’s text.`);
+      assignments.push([path.slice(0, -1), NO_STEP]);
     }
-    this.make(`Cannot remove ${service.name}`, assignments);
+    return assignments;
   }
 
-  /** Takes back a change, and the later ones that need it. */
-  undo(edit: Edit) {
-    this.make('Cannot undo this', [], without(this.outline, this.page.edits, edit));
+  private steps(name: string): Item[] {
+    return itemsOf(this.outline.at(this.path(name, 'steps'))) ?? [];
   }
 
-  private get userCalls(): Path {
-    return [...this.outline.root, 'users', 'calls'];
+  private appended(name: string, step: string): Assignment {
+    const path = this.path(name, 'steps');
+    return this.outline.at(path) ? [[...path, this.steps(name).length], step] : [path, `[${step}]`];
+  }
+
+  private setStep(name: string, kind: 'Work' | 'Fail', value: string): Assignment[] {
+    const { index, content } = this.step(name, kind);
+    return [content ? [this.path(name, 'steps', index, kind), value] : this.appended(name, `${kind}(${value})`)];
+  }
+
+  private named(name: string): Service {
+    const service = this.graph.services.find((own) => own.name === name);
+    if (!service) throw new Refusal(`The graph has no ${name} any more.`);
+    return service;
+  }
+
+  /** An action may have waited for a change that moves its call. */
+  private requireCall(call: Path, callee: string) {
+    if (this.outline.callAt(call)?.to !== callee) throw new Refusal(`The call to ${callee} has moved. Try again.`);
   }
 
   private call(from: Service, to: string): Assignment {
-    return from.isEntry ? [[...this.userCalls, 0, 'to'], JSON.stringify(to)] : [this.nextStep(from.name), callTo(to)];
-  }
-
-  private refuse(wrong: string) {
-    this.page.host.news.tell({ wrong });
-  }
-
-  private make(label: string, assignments: Assignment[], kept = this.page.edits) {
-    const { news } = this.page.host;
-    const added = assignments.map(([path, value]) => ({ list: 'set', line: `${pathText(path)}=${value}` }));
-    this.page.change(async (live) => {
-      await live.remake([...kept, ...added]);
-      // The rest of a refusal quotes an override, which the viewer has not typed.
-      if (news.wrong) this.refuse(`${label}: ${news.wrong.split('\n')[0]}`);
-    });
+    const first = [...this.outline.root, 'users', 'calls', 0, 'to'];
+    return from.isEntry ? [first, JSON.stringify(to)] : this.appended(from.name, callTo(to));
   }
 }
 

@@ -1,7 +1,7 @@
 // The model's settings and the viewer's overrides, as the engine has parsed and applied them.
 
-import type { Item, Override, PathStep } from '../../../generated/teaching.ts';
-import type { Edit } from '../../moves.ts';
+import type { Item, Outline as Outlined, OutlinedCall, Override, PathStep } from '../../../generated/teaching.ts';
+import type { Edit } from '../../../state/world.ts';
 import type { Run } from '../../run.ts';
 
 /** A path from the root of the scenario, such as `['model', 'Service', 'users', 'calls', 0]`. */
@@ -36,6 +36,7 @@ export const pathText = (path: Path) => path.map(stepText).join('');
 export class Outline {
   /** The path of the model's fields. */
   readonly root: Path;
+  readonly calls: OutlinedCall[];
   private readonly model: Item;
   /** The edits that set one value of the model, in order. */
   private readonly overrides = new Map<Edit, Override>();
@@ -43,10 +44,11 @@ export class Outline {
   /** `edits` are those that led to the run. Undefined unless the model is a graph of services. */
   static of(run: Run, edits: Edit[]): Outline | undefined {
     const { outline } = run.document;
-    return outline ? new Outline(outline.model, outline.overrides, edits) : undefined;
+    return outline ? new Outline(outline, edits) : undefined;
   }
 
-  private constructor(model: Item, overrides: Override[], edits: Edit[]) {
+  private constructor({ model, overrides, calls }: Outlined, edits: Edit[]) {
+    this.calls = calls;
     this.model = model;
     this.root = ['model', ...model.parts.map(([variant]) => variant)];
     const byLine = Map.groupBy(overrides, ({ line }) => line);
@@ -58,6 +60,10 @@ export class Outline {
 
   overrideOf(edit: Edit | undefined): Override | undefined {
     return edit && this.overrides.get(edit);
+  }
+
+  callAt(path: Path): OutlinedCall | undefined {
+    return this.calls.find((call) => isSame(call.path, path));
   }
 
   /** The value at a path, after all overrides. */

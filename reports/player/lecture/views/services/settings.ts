@@ -9,6 +9,9 @@ import { amount, span } from './words.ts';
 const EDGES_MAX = 3;
 const ATTEMPTS = [1, 2, 3, 5];
 
+/** The path of a call's word, from that of its policies. */
+const wordOf = (policies: string | null, word: string) => String(policies).replace(/policies$/, word);
+
 function setting(
   label: string,
   path: string,
@@ -37,8 +40,8 @@ export function settingsOf(run: Run, graph: Graph): Setting[] {
   const attempts = retrying.flatMap(({ edge, path, attempts: own }) => {
     if (!own) return [];
     const values = retrying.length > 1 ? [1, 2, 3] : ATTEMPTS;
-    const forms = (value: number): [string, string] => [`${value}`, `${value}`];
-    return setting(named('Attempts', edge), `${path}[${own[1]}].Retry.attempts`, own[0], values, forms);
+    const forms = (value: number): [string, string] => [`${value}`, `${value - 1}`];
+    return setting(named('Attempts', edge), wordOf(path, 'retries'), own[0], values, forms);
   });
   // Beside the attempts of several edges, there is no room for their timeouts.
   const timed = retrying.length > 1 ? undefined : [...retrying, ...calls.toReversed()].find(({ timeout }) => timeout);
@@ -46,6 +49,7 @@ export function settingsOf(run: Run, graph: Graph): Setting[] {
   const [timeout, layer] = timed.timeout;
   const values = [Math.ceil(timeout / 2), timeout * 2];
   const forms = (value: number): [string, string] => [span(value), `${value / 1e6}ms`];
-  const path = `${timed.path}[${layer}].Timeout`;
+  // The word is the timeout of one attempt.
+  const path = layer > (timed.attempts?.[1] ?? -1) ? wordOf(timed.path, 'timeout') : `${timed.path}[${layer}].Timeout`;
   return [...loads, ...attempts, setting(named('Timeout', timed.edge), path, timeout, values, forms)];
 }

@@ -9,6 +9,7 @@ interface WorkTime {
   name?: string;
   /** Null if no single time describes the distribution. */
   time: string | null;
+  /** Takes a time, or a whole distribution such as `exponential 50ms`. */
   withTime(time: string): string;
 }
 
@@ -19,9 +20,12 @@ export function workTimeOf(distribution: Item | undefined): WorkTime {
   if (!content || !name) {
     return {
       time: (find(distribution, 'Fixed') ?? distribution)?.scalar ?? null,
-      withTime: (time) => `Fixed(${time})`,
+      withTime: JSON.stringify,
     };
   }
-  const fields = (time: string) => content.parts.map(([own, { text }]) => `${own}:${own === name ? time : text}`);
-  return { name, time: find(content, name)?.scalar ?? null, withTime: (time) => `${variant}(${fields(time)})` };
+  const fields = (time: string) =>
+    content.parts.map(([own, { text }]) => `${own}:${own === name ? JSON.stringify(time) : text}`);
+  const withTime = (time: string) =>
+    /^[\d.]+ ?\p{L}*$/u.test(time) ? `${variant}(${fields(time)})` : JSON.stringify(time);
+  return { name, time: find(content, name)?.scalar ?? null, withTime };
 }
