@@ -13,7 +13,9 @@ export function descriptionsOf(run: Run, edits: Edit[]): Map<Edit, Added | undef
 }
 
 /** The edits that led to a run, without one and without those that need it. */
-export function withoutEdit(run: Run, edits: Edit[], undone: Edit): Edit[] {
+export function withoutEdit(run: Run, edits: Edit[], chosen: Edit): Edit[] {
+  const undone = edits.find((edit) => (edit.first ?? edit) === (chosen.first ?? chosen));
+  if (!undone) return edits;
   const outline = Outline.of(run, edits);
   if (outline?.overrideOf(undone)) return without(outline, edits, undone);
   const descriptions = descriptionsOf(run, edits);

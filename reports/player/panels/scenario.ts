@@ -2,7 +2,7 @@
 
 import { Refusal } from '../src/engine.js';
 import type { Live } from '../state/live.ts';
-import { type Notation, notationOf, save } from '../state/save.ts';
+import { download, type Notation, notationOf, save } from '../state/save.ts';
 import { recall, remember } from '../state/storage.ts';
 import { type Scenario, scenarioOf, World } from '../state/world.ts';
 import { find } from './elements.ts';
@@ -22,6 +22,7 @@ export class ScenarioPanel {
   private readonly seed = find<HTMLInputElement>('seed');
   /** The world that the form shows. */
   private shown: World | null = null;
+  private shownSeed = '';
   private hasLibrary = false;
 
   constructor(live: Live) {
@@ -37,11 +38,8 @@ export class ScenarioPanel {
     });
     this.text.addEventListener('input', () => remember(draftKey(live.world), this.text.value));
     this.library.addEventListener('change', () => this.pick(this.library.value));
-    find('many').addEventListener('click', () => this.afterRun(() => this.seeds.judge()));
-    find('save').addEventListener('click', () => {
-      const notation = this.notation.value as Notation;
-      this.afterRun(() => save(live, notation));
-    });
+    find('many').addEventListener('click', async () => (await this.runDraft()) && this.seeds.judge());
+    find('save').addEventListener('click', () => this.save(this.notation.value as Notation));
     find('open').addEventListener('click', () => file.click());
     file.addEventListener('change', () => {
       for (const chosen of file.files ?? []) this.open(chosen);
@@ -73,7 +71,9 @@ export class ScenarioPanel {
     this.library.value = name;
     if (shown?.scenario.name !== name) this.notation.value = notationOf(world);
     const isSameText = shown !== null && draftKey(shown) === draftKey(world);
-    if (!isSameText || shown.seed !== world.seed) this.seed.value = world.seed ?? about?.seed ?? '';
+    const seed = world.seed ?? about?.seed ?? '';
+    if (!isSameText || seed !== this.shownSeed) this.seed.value = seed;
+    this.shownSeed = seed;
     const text = recall(draftKey(world)) ?? asTyped(world.text);
     if (isSameText || text === this.text.value) return;
     this.text.value = text;
@@ -113,10 +113,16 @@ export class ScenarioPanel {
     return hasRun;
   }
 
-  /** Does something with the shown run, which a draft replaces first. */
-  private async afterRun(action: () => void) {
+  /** Runs what the viewer has typed, if anything. Resolves to whether the page then shows the form's run. */
+  private async runDraft(): Promise<boolean> {
     const { world } = this.live;
-    if (this.read(world).link() === world.link() || (await this.run())) action();
+    return this.read(world).link() === world.link() || this.run();
+  }
+
+  /** Text that does not run is saved as it is. */
+  private async save(notation: Notation) {
+    if (await this.runDraft()) await save(this.live, notation);
+    else download(`${this.live.world.stem}-draft.txt`, this.text.value);
   }
 
   private async take(load: () => Promise<Scenario>) {

@@ -172,7 +172,8 @@ export class Live {
   }
 
   private adopt(change: Change, { about, document }: Reply) {
-    const { world, from = this.from, cause = 'gesture' } = change;
+    const { from = this.from, cause = 'gesture' } = change;
+    const world = change.world.seeded(about.seed);
     if (cause === 'extension') this.earlier.delete(this.world.address());
     this.earlier.set(world.address(), { world, verdict: document.verdict });
     this.played.set(document, world);

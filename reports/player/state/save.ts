@@ -14,17 +14,22 @@ export function notationOf({ scenario }: World): Notation {
 
 /** A changed run does not take the name of the viewer's own file. */
 export function savedName(world: World, notation: Notation): string {
-  return `${world.stem}${world.isEdited || world.made.length > 0 ? '-edited' : ''}.${notation}`;
+  const isChanged = world.isEdited || world.made.length > 0 || world.student || world.seed !== world.scenario.seed;
+  return `${world.stem}${isChanged ? '-edited' : ''}.${notation}`;
 }
 
 export function save(live: Live, notation: Notation): Promise<boolean> {
   return live.work('Saving…', async () => {
     const { world } = live;
     const { text } = await live.engine.ask<{ text: string }>({ save: { world: world.request(), notation } });
-    const link = document.createElement('a');
-    link.href = URL.createObjectURL(new Blob([text], { type: 'application/octet-stream' }));
-    link.download = savedName(world, notation);
-    link.click();
-    setTimeout(() => URL.revokeObjectURL(link.href), 1000);
+    download(savedName(world, notation), text);
   });
+}
+
+export function download(name: string, text: string) {
+  const link = document.createElement('a');
+  link.href = URL.createObjectURL(new Blob([text], { type: 'application/octet-stream' }));
+  link.download = name;
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(link.href), 1000);
 }

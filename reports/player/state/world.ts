@@ -7,6 +7,8 @@ import { Refusal } from '../src/engine.js';
 export interface Edit {
   list: string;
   line: string;
+  /** The edit as the viewer made it, if an undone one has since changed a position in its line. */
+  first?: Edit;
 }
 
 /** A scenario as the page got it, before the viewer's changes. */
@@ -93,6 +95,12 @@ export class World {
     return Object.assign(Object.create(World.prototype), this, parts);
   }
 
+  /** This world once the engine has chosen its `seed`. An address without one would stand for that of the recorded run. */
+  seeded(seed: string): World {
+    const isLikeSource = this.student === null && linked(this.scenario) === linked(this.source);
+    return this.seed === null && isLikeSource && seed !== this.source.seed ? this.with({ seed }) : this;
+  }
+
   /** The changes that came with the scenario. */
   get givenEdits(): Edit[] {
     return this.scenario.set.map((line) => ({ list: 'set', line }));
@@ -100,7 +108,8 @@ export class World {
 
   /** The changes that the viewer has made. */
   get ownEdits(): Edit[] {
-    return this.made.filter(({ list, line }) => list !== 'set' || !this.scenario.set.includes(line));
+    const given = this.scenario.set.map((own) => this.made.find(({ list, line }) => list === 'set' && line === own));
+    return this.made.filter((edit) => !given.includes(edit));
   }
 
   get isEdited(): boolean {
@@ -120,7 +129,7 @@ export class World {
   get isRecorded(): boolean {
     const { source } = this;
     const isSameScenario = this.scenario === source && !this.isEdited && this.version === VERSION;
-    const hasSameEdits = JSON.stringify(this.made) === JSON.stringify(this.givenEdits);
+    const hasSameEdits = this.ownEdits.length === 0 && this.made.length === source.set.length;
     return isSameScenario && hasSameEdits && this.seed === source.seed && this.homework.length === 0;
   }
 

@@ -58,6 +58,25 @@ test('each call has its own form, and a value typed during a run waits for its t
   await player.end();
 });
 
+test('an Undo that waits still finds its change, and a value may return to that of the command', async () => {
+  const own = await serve(...SHOP, '--set', 'model.Service.services.mail.workers=2');
+  const player = await lecture(`${own.address}#t=1s`);
+  const [{ page }, { choose, enter }] = [player, editorOf(player)];
+  await player.touch('#l-edit');
+  await choose('mail');
+  for (const workers of ['5', '2']) await enter('Capacity', 'Workers', workers);
+  for (const name of ['a', 'b']) {
+    await page.getByLabel('New service').fill(name);
+    await player.press('Enter');
+  }
+  await page.evaluate(() => {
+    for (const button of document.querySelectorAll('[aria-label^="Undo: Add"]')) button.click();
+  });
+  await player.settled();
+  assert.deepEqual(await player.changes(), ['Set the workers of mail to 2']);
+  await Promise.all([player.end(), own.stop()]);
+});
+
 test('pools, stores, topics and the calls within other steps have fields', async () => {
   const { player, page, enter, choose } = await editing('orders');
   const forms = () => page.locator('#s-editor fieldset').evaluateAll((all) => all.map((own) => own.ariaLabel));

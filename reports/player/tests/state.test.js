@@ -83,6 +83,22 @@ test('a file in YAML opens, and is saved as it was', async () => {
   await Promise.all([served.end(), own.stop()]);
 });
 
+test("the scenario's own seed outlasts a reload, and Save rescues a text that does not run", async () => {
+  const own = await serve('solo/restart', '--seed', '7');
+  const player = await lecture(own.address);
+  const { page } = player;
+  await scenarioForm(player);
+  await page.fill('#p-seed', '');
+  await page.keyboard.press('Enter');
+  await shows(page, fingerprint('solo/restart'));
+  await page.reload();
+  await shows(page, fingerprint('solo/restart'));
+  await page.click('#p-edit');
+  await page.fill('#p-text', 'model: [');
+  assert.equal(readFileSync(await saved(page, '#p-save'), 'utf8'), 'model: [');
+  await Promise.all([player.end(), own.stop()]);
+});
+
 test('a link that does not open stays in the address, and then one step back', async () => {
   const player = await lecture(`${server.address}#t=1s`);
   const { page } = player;

@@ -11,10 +11,10 @@ pub(crate) fn addressed(document: &Document, line: &str) -> Option<(Call, Word)>
     let word = Word::OF_CALLS.into_iter().find(|word| word.name() == name)?;
     let place = document.locate(scope).or_else(|| document.locate(&format!("model.services.{scope}")))?.path;
     // A path may omit the name of a step, as in `steps[0]`.
-    let is_item = matches!(place.last(), Some(Step::Index(_)));
+    let is_step = |step: &Step| matches!(step, Step::Name(name) if name.starts_with(char::is_uppercase));
     let is_meant = |call: &Call| {
         let own = document.locate(&path_text(&call.path)).map(|location| location.path).unwrap_or_default();
-        own == place || is_item && own.split_last().is_some_and(|(_, above)| above == place)
+        own == place || own.split_last().is_some_and(|(last, above)| is_step(last) && above == place)
     };
     Some((edges::calls(document.root()).into_iter().find(is_meant)?, word))
 }
@@ -62,5 +62,16 @@ mod tests {
         ] {
             assert_eq!(hash(before, set), hash(after, &[]), "{before}: {set:?}");
         }
+    }
+
+    #[test]
+    fn a_subscription_keeps_its_own_backoff() {
+        let shop = crate::format::library::text("service/shop").expect("a scenario");
+        let line = r#"model.Service.topics.events.subscriptions[0].backoff=Fixed("2s")"#;
+        let written = shop.replace(r#"(to: "shipping")"#, r#"(to: "shipping"), backoff: Fixed("2s")"#);
+        let [set, written] = [(shop, &[line.into()][..]), (written.as_str(), &[][..])].map(|(text, set)| {
+            ValidScenario::parse("a.ron", text, set).unwrap_or_else(|why| panic!("{why}"))
+        });
+        assert_eq!(set.hash, written.hash);
     }
 }

@@ -41,7 +41,12 @@ function Input({ field: { label, value, empty, set }, make }: { field: Field; ma
   return (
     <label>
       {label}
-      <input {...kind} onInput={(event) => isSwitch || setTyped(event.currentTarget.value)} onChange={changed} />
+      <input
+        {...kind}
+        onInput={(event) => isSwitch || setTyped(event.currentTarget.value)}
+        onChange={changed}
+        onBlur={() => typed === value && setTyped(null)}
+      />
     </label>
   );
 }

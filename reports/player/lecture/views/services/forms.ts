@@ -53,11 +53,12 @@ export function formsOf(design: Design, name: string): Form[] {
   return [...own, ...callForms(outline, path)];
 }
 
-/** A field for the value at a path. */
+/** A field for the value at a path. `empty` is its default. */
 function fieldAt(outline: Outline, path: Path, label: string, empty = 'none'): Field {
   const item = outline.at(path);
   const value = item?.scalar ?? item?.text ?? '';
-  const set = (text: string) => (): Assignment[] => [[path, ['', 'none'].includes(text) ? 'None' : text]];
+  const unset = empty === 'none' ? 'None' : empty;
+  const set = (text: string) => (): Assignment[] => [[path, ['', 'none'].includes(text) ? unset : text]];
   return { label, value: value === 'None' ? '' : value, empty, set };
 }
 

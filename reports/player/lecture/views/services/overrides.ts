@@ -136,7 +136,9 @@ function renumbered(edit: Edit, override: Override, gone: Override[]): Edit {
       old === null && isSame(own.slice(0, -1), override.path.slice(0, depth)) && Number(own.at(-1)) < step;
     return step - gone.filter(isEarlierItem).length;
   });
-  return isSame(path, override.path) ? edit : { ...edit, line: `${pathText(path)}=${override.text}` };
+  return isSame(path, override.path)
+    ? edit
+    : { ...edit, first: edit.first ?? edit, line: `${pathText(path)}=${override.text}` };
 }
 
 /** The edits without one, and without the later ones that need it. Later steps of its list move up. */
