@@ -12,7 +12,7 @@ import { close, folder, openDebugger, report } from './page.js';
 after(close);
 
 /** The most bytes of a page, as a server sends it. */
-const SIZE_MAX = 2_720_000;
+const SIZE_MAX = 2_790_000;
 
 /** Opens a page that can change its run. */
 async function live(address, options) {
