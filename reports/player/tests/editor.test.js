@@ -65,12 +65,13 @@ test('an Undo that waits still finds its change, and a value may return to that 
   await player.touch('#l-edit');
   await choose('mail');
   for (const workers of ['5', '2']) await enter('Capacity', 'Workers', workers);
-  for (const name of ['a', 'b']) {
-    await page.getByLabel('New service').fill(name);
-    await player.press('Enter');
+  for (const name of ['payments', 'catalog']) {
+    await page.getByLabel('Service to call').selectOption(name);
+    await player.touch('#s-editor button:text-is("Connect")');
   }
+  assert.equal((await player.changes()).length, 3);
   await page.evaluate(() => {
-    for (const button of document.querySelectorAll('[aria-label^="Undo: Add"]')) button.click();
+    for (const button of document.querySelectorAll('[aria-label^="Undo: Connect"]')) button.click();
   });
   await player.settled();
   assert.deepEqual(await player.changes(), ['Set the workers of mail to 2']);

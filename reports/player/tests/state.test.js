@@ -40,6 +40,7 @@ test('the link to the report scrolls, and Undo all keeps the settings of the com
   assert.equal(await shownBy(page), changed);
   await page.click('#p-undo-all');
   await shows(page, fingerprint(SCENARIO, '--set', 'run.drain=3s'));
+  assert.deepEqual(await page.locator('#p-lines code').allTextContents(), ['--set run.drain=3s']);
   await player.end();
 });
 
