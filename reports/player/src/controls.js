@@ -1,10 +1,9 @@
 // Buttons, keys and filters.
 
+import { find } from '../panels/elements.ts';
 import { kindColor } from './colors.js';
 import { copy } from './copy.js';
 import { after, duration } from './time.js';
-
-const find = (id) => document.getElementById(`p-${id}`);
 
 /** Kinds of messages with their colours; a click hides one. */
 export function kindButtons(box, run, kinds, changed) {

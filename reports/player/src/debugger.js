@@ -1,6 +1,7 @@
 // The debugger: one view of the run's present moment, drawn by each panel.
 
 import { Stage } from '../lecture/stage.tsx';
+import { find } from '../panels/elements.ts';
 import { tell } from './about.js';
 import { address, readAddress } from './address.js';
 import { eventOf, instants } from './beats.js';
@@ -17,8 +18,6 @@ import { Timeline } from './timeline.js';
 import { Touch } from './touch.js';
 import { Why } from './why.js';
 import { caption } from './words.js';
-
-const find = (id) => document.getElementById(`p-${id}`);
 
 /** Title, verdict, sentence and moments. */
 function heading(run, cursor) {

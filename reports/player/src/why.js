@@ -1,9 +1,8 @@
 // The debugger's panel with the story of a violation. Each sentence leads to its instant.
 
+import { element } from '../panels/elements.ts';
 import { explainedCheck, fetchExplanation } from './explanation.js';
 import { instant } from './time.js';
-
-const element = (tag, properties) => Object.assign(document.createElement(tag), properties);
 
 export class Why {
   /** `told` is called when the engine has told the story. */
