@@ -4,8 +4,9 @@ use checks::verdict::{Verdict, Witness, WitnessEdge};
 use proptest::collection::vec;
 use proptest::prelude::{Just, Strategy, any, prop_oneof, proptest};
 use reports::charts::run_charts::run_pictures;
-use reports::charts::studies::distributions::distributions;
+use reports::charts::studies::distributions;
 use reports::data::{Distributions, Failure, Finding, MetricOverSeeds, Run};
+use reports::draw::style::Layout;
 use reports::pages::run::run_page;
 use sim_core::faults::FaultKind;
 use sim_core::records::{Injection, NodeInfo, ProcessChange, ProcessEvent, Record};
@@ -180,6 +181,8 @@ proptest! {
         let failures = runs.iter().map(|run| Failure { run: *run, ..Failure::default() }).collect();
         let metrics = values.into_iter().map(|values| MetricOverSeeds { name: name.clone(), values });
         let input = Distributions { seeds, failures, metrics: metrics.collect(), ..Distributions::default() };
-        assert_eq!(broken(&distributions(&input)), Vec::<String>::new());
+        for svg in [Layout::Page, Layout::Phone].into_iter().flat_map(|layout| distributions::sheets(&input, layout)) {
+ assert_eq!(broken(&svg), Vec::<String>::new());
+}
     }
 }

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use checks::metric::descriptor::Better;
 use checks::verdict::{Verdict, Witness};
+use reports::data::answer::{Answer, Evidence};
 use reports::data::comparison::{ComparedMetric, ComparedPolicy, Comparison};
 use reports::data::phases::{Mean, Measure, PhaseTable, Unit};
 use reports::data::stability::{LoadPoint, Stability, TriggerThreshold};
@@ -11,7 +12,9 @@ use reports::data::sweep::{Parameter as SweepParameter, Point as SweepPoint, Sen
 use reports::data::{Distributions, Failure, Finding, MetricOverSeeds, Run};
 use reports::pages::fleet::{Fleet, FleetFailure};
 use reports::pages::folder::ReportError;
+use reports::pages::hunt::{FailureSection, write_hunt};
 use reports::pages::player::{Player, PlayerData, Source};
+use reports::pages::table::Table;
 use sim_core::observers::recording::{Annotations, Recording};
 use sim_core::{Peer, SimDuration, Time, Violation};
 
@@ -22,6 +25,21 @@ const ESCAPED: &str = "&quot;&gt;&lt;evil&gt;&amp;evil;\u{fffd}\u{fffd}";
 
 fn hostile() -> String {
     HOSTILE.into()
+}
+
+fn table() -> Table {
+    Table { title: hostile(), head: vec![hostile()], rows: vec![vec![hostile()]], numbers: Vec::new() }
+}
+
+fn answer() -> Answer {
+    Answer {
+        verdict: None,
+        lines: vec![hostile(); 2],
+        evidence: vec![Evidence::Text(hostile()), Evidence::Command(hostile()), Evidence::Table(table())],
+        caveats: vec![hostile()],
+        replay: hostile(),
+        next: vec![("next", hostile())],
+    }
 }
 
 fn assert_inert(name: &str, document: &str) {
@@ -61,6 +79,8 @@ fn run_pages_with_and_without_the_player() {
         PlayerData { recording: &Recording::default(), fault_lines: &[], duration: SimDuration::secs(1) };
     let source = Source { text: HOSTILE, overrides: &texts, build: HOSTILE };
     check("run", |folder| reports::pages::write_reports::write_run(&run, folder));
+    let failures = [FailureSection::new(hostile(), hostile(), Some(&run))];
+    check("hunt", |folder| Ok(vec![write_hunt(HOSTILE, &answer(), &failures, folder)?; 2]));
     let annotations = Annotations::default();
     let player = Player::new(played, &annotations).live(&source);
     check("live", |folder| reports::pages::write_reports::write_player(&run, &player, folder));
@@ -74,11 +94,10 @@ fn exploration_page() {
         failures: vec![Failure { run: 0, check: hostile(), detail: hostile(), replay: hostile() }],
         metrics: vec![MetricOverSeeds { name: hostile(), values: vec![1.0, 2.0] }],
         undecided: vec![1],
-        replay: hostile(),
         curves: Vec::new(),
     };
     check("exploration", |folder| {
-        reports::pages::write_studies::write_exploration(&input, &reports::data::Doubts::NONE, folder)
+        reports::pages::write_studies::write_exploration(&input, &answer(), folder)
     });
 }
 
@@ -93,13 +112,11 @@ fn comparison_page() {
         baseline: 0,
         worlds: 2,
         metrics: vec![ComparedMetric { name: hostile(), better: Better::Less, policies: vec![policy; 2] }],
-        conclusions: vec![hostile()],
         origin: hostile(),
-        replay: hostile(),
         phases: Some(PhaseTable { systems: vec![hostile()], phases: vec![hostile()], measures, seeds: 2 }),
     };
     check("comparison", |folder| {
-        reports::pages::write_studies::write_comparison(&input, &Default::default(), &[], folder)
+        reports::pages::write_studies::write_comparison(&input, (&Default::default(), &[]), &answer(), folder)
     });
 }
 
@@ -124,10 +141,9 @@ fn sweep_page() {
         pareto: Some([(0, true), (1, true)]),
         front: vec![0],
         sensitivity: vec![Sensitivity { metric: hostile(), r_squared: None, parameters }],
-        conclusions: vec![hostile()],
     };
     check("sweep", |folder| {
-        reports::pages::write_studies::write_sweep(&input, &Default::default(), input.table(), folder)
+        reports::pages::write_studies::write_sweep(&input, (&Default::default(), table()), &answer(), folder)
     });
 }
 
@@ -146,9 +162,8 @@ fn stability_page() {
             region: hostile(),
             sizes: vec![TriggerThreshold::Shortest { stuck: 1e6 }; 2],
         }],
-        conclusions: vec![hostile()],
     };
-    check("stability", |folder| reports::pages::write_studies::write_stability(&input, folder));
+    check("stability", |folder| reports::pages::write_studies::write_stability(&input, &answer(), folder));
 }
 
 #[test]

@@ -3,9 +3,10 @@
 
 use checks::verdict::{Verdict, Witness};
 use reports::charts::run_charts::run_pictures;
-use reports::charts::studies::distributions::distributions;
+use reports::charts::studies::distributions;
 use reports::charts::timeline::timeline;
 use reports::data::{Finding, Run};
+use reports::draw::style::Layout;
 use reports::pages::write_reports::write_run;
 use reports::pages::write_studies::write_exploration;
 use sim_core::faults::{Fault, PlannedFault, Trigger};
@@ -85,7 +86,7 @@ fn a_cycle_of_two() {
 #[test]
 fn a_distribution() {
     let (_, input) = crate::made::explorations().swap_remove(1);
-    insta::assert_snapshot!(distributions(&input));
+    insta::assert_snapshot!(distributions::sheets(&input, Layout::Page).concat());
 }
 
 fn cases() -> Vec<(&'static str, Record)> {
@@ -135,8 +136,12 @@ fn every_picture_is_well_formed_and_no_label_lies_on_another() {
         }
     }
     for (case, input) in crate::made::explorations() {
-        let svg = distributions(&input);
-        complaints.extend(crate::sheet::complaints(&svg).into_iter().map(|text| format!("{case}: {text}")));
+        for svg in
+            [Layout::Page, Layout::Phone].into_iter().flat_map(|layout| distributions::sheets(&input, layout))
+        {
+            complaints
+                .extend(crate::sheet::complaints(&svg).into_iter().map(|text| format!("{case}: {text}")));
+        }
     }
     assert!(complaints.is_empty(), "\n{}", complaints.join("\n"));
 }
@@ -238,10 +243,7 @@ fn reports_are_written_whole_and_stale_pictures_go() {
     left.sort();
     assert_eq!(left, [".squall-files", "report.html", "timeline.svg"]);
     let (_, input) = crate::made::explorations().swap_remove(0);
-    assert_eq!(
-        write_exploration(&input, &reports::data::Doubts::NONE, &folder).expect("a writable folder").len(),
-        2
-    );
+    assert_eq!(write_exploration(&input, &Default::default(), &folder).expect("a writable folder").len(), 2);
     std::fs::remove_dir_all(&folder).expect("a removable folder");
     let file = folder.with_extension("file");
     std::fs::write(&file, "in the way").expect("a file");

@@ -126,10 +126,10 @@ fn curves_over_seeds_have_a_story() {
         curves: (1..=9).map(|step| curve(10 * step, if step == 9 { 95 } else { 100 })).collect(),
         ..Distributions::default()
     };
-    let svg = infection(&input).expect("the picture");
+    let svg = infection(&input, reports::draw::style::Layout::Page).expect("the picture");
     assert_eq!(crate::sheet::complaints(&svg), Vec::<String>::new());
     // The median of the nine runs reaches half of the nodes after 50 × 50 ms.
     assert!(svg.contains("half 2.5 s, 90% 4.5 s") && svg.contains("1 runs (11.1%) left some out"), "{svg}");
     input.curves.clear();
-    assert_eq!(infection(&input), None);
+    assert_eq!(infection(&input, reports::draw::style::Layout::Page), None);
 }

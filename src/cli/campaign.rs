@@ -76,7 +76,7 @@ pub fn announce_report(folder: Option<&Path>) {
 
 /// Returns this process's command line, without the options that do not affect results. `program` has the names of
 /// `--env`.
-fn canonical_command() -> String {
+pub fn canonical_command() -> String {
     let mut words = vec![program().to_string()];
     let mut typed = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
     while let Some(word) = typed.next() {

@@ -171,7 +171,7 @@ fn summary(findings: &Findings, all: bool) -> Screen {
             text.push_str(&format!("\n{heading}:\n{}\n", lines.join("\n")));
         }
     }
-    Screen { answer, evidence: vec![text], caveats: caveats.sentences(), next: Vec::new() }
+    Screen { answer, evidence: vec![text.into()], caveats: caveats.sentences(), next: Vec::new() }
 }
 
 /// Formats a list item with a hanging indent.

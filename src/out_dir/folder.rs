@@ -35,7 +35,7 @@ pub enum Contents<'a> {
     Study(&'static str),
     /// The finished runs of a shard. It waits for the lock, because a cluster may start it again while it is exiting.
     Shard,
-    /// The table of a hunt. Its capsules take free names.
+    /// The table and the page of a hunt. Its capsules take free names.
     Hunt,
     /// Files whose names the command finds out later.
     Other,
@@ -68,7 +68,7 @@ impl Contents<'_> {
             Contents::Report => name == PAGE || is_chart && !is_of_study,
             Contents::Study(result) => [PAGE, RUNS, result].contains(&name) || is_of_study,
             Contents::Shard => name == MANIFEST,
-            Contents::Hunt => name == RUNS,
+            Contents::Hunt => [PAGE, RUNS].contains(&name),
             Contents::Other => false,
         }
     }

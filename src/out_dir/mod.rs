@@ -343,13 +343,12 @@ fn write_report(
     };
     let run = Run {
         caveats: &caveats,
-        record: &stored.record,
         findings: &findings,
         metrics: &stored.metrics,
         replay: &stored.replay,
         about: &stored.about,
         as_expected: stored.as_expected,
-        is_slide: false,
+        ..Run::of(&stored.record)
     };
     match recorded {
         Some((Recorded { recording, annotations, explanation }, loaded)) => {

@@ -1,4 +1,4 @@
-//! Replaces `charts/` in a build without the feature `reports`. Every writer returns an error that names the feature.
+//! Replaces `charts/` in a build without the feature `reports`. A writer returns an error that names the feature.
 
 use std::path::{Path, PathBuf};
 
@@ -30,27 +30,32 @@ pub fn write_witness<C, W>(_: C, _: W, _: &Path, _: &str) -> Result<Vec<PathBuf>
     unavailable()
 }
 
-pub fn write_exploration<S, E>(_: S, _: E, _: &Path) -> Result<(), CliError> {
+pub fn write_exploration<S, E, A>(_: S, _: E, _: A, _: &Path) -> Result<(), CliError> {
     unavailable()
 }
 
-pub fn write_capacity<C>(_: C, _: &Path) -> Result<(), CliError> {
+/// A hunt's result is its capsules, so it needs no page.
+pub fn write_hunt<A, F>(_: &str, _: A, _: F, _: &Path) -> Result<(), CliError> {
+    Ok(())
+}
+
+pub fn write_capacity<C, A>(_: C, _: A, _: &Path) -> Result<(), CliError> {
     unavailable()
 }
 
-pub fn write_comparison<R>(_: R, _: &Path, _: bool) -> Result<(), CliError> {
+pub fn write_comparison<R, A>(_: R, _: A, _: &Path, _: bool) -> Result<(), CliError> {
     unavailable()
 }
 
-pub fn write_sweep<R>(_: R, _: &Path) -> Result<(), CliError> {
+pub fn write_sweep<R, A>(_: R, _: A, _: &Path) -> Result<(), CliError> {
     unavailable()
 }
 
-pub fn write_metastable<F>(_: F, _: &Path) -> Result<(), CliError> {
+pub fn write_metastable<F, A>(_: F, _: A, _: &Path) -> Result<(), CliError> {
     unavailable()
 }
 
 #[cfg(feature = "services")]
-pub fn write_validation<V>(_: V, _: &Path) -> Result<(), CliError> {
+pub fn write_validation<V, A>(_: V, _: A, _: &Path) -> Result<(), CliError> {
     unavailable()
 }

@@ -5,6 +5,10 @@ use std::path::Path;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::Outcome;
 
+pub fn omission() -> Option<&'static str> {
+    None
+}
+
 pub fn protect(_: &Path) {}
 
 pub fn runs<T>(write: impl FnOnce() -> T) -> T {

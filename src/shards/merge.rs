@@ -364,7 +364,7 @@ fn merge_sweep(
     check_hashes(&job.scenarios, &here, &job.hashes)?;
     let mut worlds = RunTable::default();
     worlds.add(collector.runs(&job.hashes, |part| Seeds::of(part, job.seeds.start, job.seeds.clone()))?);
-    let mut findings = sweep::Findings::of_shards(plan, worlds);
+    let mut findings = sweep::Findings::of_shards(plan, &job.overrides, worlds);
     findings.settle(&|loaded, outcome| drop(bugs::regressions::settle(loaded, outcome)));
     Ok(MergedResult::Sweep(Box::new(findings)))
 }

@@ -2,6 +2,7 @@
 //!
 //! Submodules format run summaries, tables, sequence diagrams and progress lines.
 
+pub(crate) mod block;
 pub mod colour;
 pub(crate) mod dev_build;
 mod error_budgets;

@@ -3,18 +3,20 @@
 use std::fmt::{self, Display};
 use std::path::Path;
 
+use reports::data::answer::Answer;
 use reports::pages::folder::PAGE;
 use scenarios::campaigns::Candidate;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::replay::command;
 use studies::findings::failed_checks::FailedChecks;
 
+use super::block::Block;
+
 #[derive(Clone, Debug, Default)]
 pub struct Screen {
     /// One sentence for each line.
     pub answer: Vec<String>,
-    /// Blocks of lines, such as tables.
-    pub evidence: Vec<String>,
+    pub evidence: Vec<Block>,
     pub caveats: Vec<String>,
     /// A purpose of up to twelve characters, and the command or the option for it.
     pub next: Vec<(&'static str, String)>,
@@ -23,6 +25,18 @@ pub struct Screen {
 impl Screen {
     pub fn suggest(&mut self, purpose: &'static str, text: impl Into<String>) {
         self.next.push((purpose, text.into()));
+    }
+
+    /// Returns the same for a page. The command `replay` gives this answer again.
+    pub fn for_page(&self, replay: String) -> Answer {
+        Answer {
+            verdict: None,
+            lines: self.answer.clone(),
+            evidence: self.evidence.iter().flat_map(Block::for_page).collect(),
+            caveats: self.caveats.clone(),
+            replay,
+            next: self.next.clone(),
+        }
     }
 
     /// Names the report in the folder `out`, or the option that writes one.
@@ -52,7 +66,8 @@ impl Display for Screen {
         let caveats: String = self.caveats.iter().map(|caveat| format!("caveat: {caveat}\n")).collect();
         let next: String =
             self.next.iter().map(|(purpose, text)| format!("{purpose:<12} {text}\n")).collect();
-        let blocks = [&answer].into_iter().chain(&self.evidence).chain([&caveats, &next]);
+        let evidence: Vec<String> = self.evidence.iter().map(Block::render).collect();
+        let blocks = [&answer].into_iter().chain(&evidence).chain([&caveats, &next]);
         let blocks: Vec<&str> =
             blocks.map(|block| block.trim_matches('\n')).filter(|block| !block.is_empty()).collect();
         writeln!(f, "{}", blocks.join("\n\n"))

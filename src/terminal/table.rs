@@ -16,44 +16,70 @@ pub enum Column {
     Right(u16),
 }
 
-/// A table under construction. A header is an ordinary first row.
+/// A table under construction.
+#[derive(Clone, Debug)]
 pub struct Table {
     indent: u16,
     columns: Vec<Column>,
-    cells: comfy_table::Table,
+    head: Vec<String>,
+    rows: Vec<Vec<String>>,
 }
 
 impl Table {
     /// Creates an empty table. Cells beyond the end of `columns` use the alignment and width of the last column.
     pub fn new(indent: u16, columns: &[Column]) -> Table {
-        let mut cells = comfy_table::Table::new();
-        cells.load_style(presets::NOTHING);
-        Table { indent, columns: columns.to_vec(), cells }
+        Table { indent, columns: columns.to_vec(), head: Vec::new(), rows: Vec::new() }
+    }
+
+    /// Names the columns. In the terminal, the names are an ordinary first row.
+    pub fn head(&mut self, names: impl IntoIterator<Item = impl AsRef<str>>) {
+        self.head = shown(names);
     }
 
     /// Appends a row. It may have fewer cells than other rows.
     pub fn row(&mut self, cells: impl IntoIterator<Item = impl AsRef<str>>) {
-        // `visible` also escapes the colour codes of verdicts, and `terminal::print` restores them. All verdicts' codes
-        // are equally long, so columns stay aligned.
-        let shown = |cell: &str| visible(&files::truncate_middle(cell, CELL_CHARS_MAX)).into_owned();
-        self.cells.add_row(cells.into_iter().map(|cell| shown(cell.as_ref())).collect::<Vec<String>>());
+        self.rows.push(shown(cells));
+    }
+
+    fn column(&self, index: usize) -> Column {
+        self.columns.get(index).or(self.columns.last()).copied().unwrap_or(Column::Left(0))
     }
 
     /// The rows as lines without trailing spaces.
-    pub fn render(mut self) -> String {
-        for (index, column) in self.cells.column_iter_mut().enumerate() {
-            let (alignment, width) = match self.columns.get(index).or(self.columns.last()) {
-                Some(Column::Right(width)) => (CellAlignment::Right, *width),
-                Some(Column::Left(width)) => (CellAlignment::Left, *width),
-                None => (CellAlignment::Left, 0),
+    pub fn render(&self) -> String {
+        let mut cells = comfy_table::Table::new();
+        cells.load_style(presets::NOTHING);
+        cells.add_rows(Some(&self.head).filter(|head| !head.is_empty()).into_iter().chain(&self.rows));
+        for (index, column) in cells.column_iter_mut().enumerate() {
+            let (alignment, width) = match self.column(index) {
+                Column::Right(width) => (CellAlignment::Right, width),
+                Column::Left(width) => (CellAlignment::Left, width),
             };
             let padding = if index == 0 { self.indent } else { GAP };
             column.set_padding((padding, 0));
             column.set_constraint(ColumnConstraint::LowerBoundary(Width::Fixed(padding + width)));
             column.set_cell_alignment(alignment);
         }
-        self.cells.lines().map(|line| format!("{}\n", line.trim_end())).collect()
+        cells.lines().map(|line| format!("{}\n", line.trim_end())).collect()
     }
+
+    pub fn for_page(&self) -> reports::pages::table::Table {
+        let count = self.rows.iter().map(Vec::len).fold(self.head.len(), usize::max);
+        let numbers = (0..count).filter(|index| matches!(self.column(*index), Column::Right(_))).collect();
+        reports::pages::table::Table {
+            title: String::new(),
+            head: self.head.clone(),
+            rows: self.rows.clone(),
+            numbers,
+        }
+    }
+}
+
+/// `visible` also escapes the colour codes of verdicts, and `terminal::print` restores them. All verdicts' codes are
+/// equally long, so columns stay aligned.
+fn shown(cells: impl IntoIterator<Item = impl AsRef<str>>) -> Vec<String> {
+    let shown = |cell: &str| visible(&files::truncate_middle(cell, CELL_CHARS_MAX)).into_owned();
+    cells.into_iter().map(|cell| shown(cell.as_ref())).collect()
 }
 
 /// A table of two left-aligned columns.

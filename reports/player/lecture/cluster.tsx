@@ -18,7 +18,7 @@ import {
 } from './places.ts';
 import type { Run } from './run.ts';
 import { Sides, sidesOf } from './sides.tsx';
-import { fitted, resultOf, textWidth } from './text.ts';
+import { fitted, readable, resultOf, textWidth } from './text.ts';
 import type { Box, ClusterProps, Detail, Frame, Point } from './view.ts';
 
 /** The positions and sizes that the parts of a cluster share. */
@@ -71,6 +71,10 @@ export function Cluster(props: ClusterProps) {
         [...taken, ...(props.reserved ?? [])],
       )
     : usualNotes(plan, looks, isNamed ? clients : [], taken, props);
+  const decorations = nodes.flatMap((peer) => {
+    const [own, { x, y }] = [props.decoration?.(peer - 1, size(peer)), pointOf(peer)];
+    return own ? { ...own, x: x + own.x, y: y + own.y } : [];
+  });
   return (
     <g class="l-cluster">
       <Network plan={plan} links={props.links} detached={detached} />
@@ -95,7 +99,7 @@ export function Cluster(props: ClusterProps) {
       ))}
       <Messages
         plan={plan}
-        taken={[...taken, ...notes.map((note) => note.box), ...(props.reserved ?? [])]}
+        taken={[...taken, ...decorations, ...notes.map((note) => note.box), ...(props.reserved ?? [])]}
         message={props.message}
         isAlarming={props.isAlarming}
       />
@@ -163,11 +167,11 @@ function lookOf(plan: Plan, node: number, radius: number, room: number, look: Cl
   const role = ROLES[run.status(node, time)?.rank ?? 0];
   const troubles = troublesOf(run, node, time);
   // A long name such as `worker7` shrinks to `w7`, but `controller0` to `co0`, because `c0` is a client.
-  const names = [name, name.replace(name.startsWith('c') ? /(?<=^..)\D+/ : /(?<=^.)\D+/, '')];
-  const label = names.find((own) => textWidth(own, plan.detail ? 9 : Math.max(10, em * 0.65)) <= radius * 1.75) ?? '';
+  const names = given?.names ?? [name, name.replace(name.startsWith('c') ? /(?<=^..)\D+/ : /(?<=^.)\D+/, '')];
+  const label = names.find((own) => textWidth(own, readable(plan.detail ? 0 : em * 0.65)) <= radius * 1.9) ?? '';
   const state = life === 'up' ? (given?.note ?? roleOf(run, node, time)) : LIVES[life];
   const hasRoom = run.nodes <= (plan.detail ? DETAILED.ringMax : RING_MAX) && room > 3.5 * em;
-  const title = label === name ? '' : name;
+  const title = label === name || given?.names ? '' : name;
   const notes = hasRoom ? [title, ...state.split('\n'), troubles.join(', ')] : isMarked(plan, node + 1) ? [title] : [];
   return {
     fill: life === 'up' ? (given?.fill ?? `var(--${role})`) : 'var(--paper)',
@@ -181,7 +185,7 @@ function lookOf(plan: Plan, node: number, radius: number, room: number, look: Cl
 
 function Node({ plan, node, radius, look }: { plan: Plan; node: number; radius: number; look: Look }) {
   const { run, time, step, em } = plan.frame;
-  const size = Math.min(Math.max(radius * 0.8, 10), em * 1.5, (radius * 1.75) / textWidth(look.label, 1));
+  const size = readable(Math.min(radius * 0.8, em * 1.5, (radius * 1.75) / textWidth(look.label, 1)));
   return (
     <>
       {step?.who.includes(node + 1) && <circle class="l-actor" r={radius + Math.min(em * 0.3, radius / 2)} />}

@@ -1,6 +1,6 @@
 // Points, segments and boxes in the picture.
 
-import type { Box, Point } from './view.ts';
+import type { Box, Point, Size } from './view.ts';
 
 export type Segment = [Point, Point];
 
@@ -41,3 +41,7 @@ export function separates(line: Point[], a: Point, b: Point): boolean {
   const crossed = path.slice(1).filter((point, index) => cross([path[index] ?? point, point], [a, b]));
   return crossed.length % 2 === 1;
 }
+
+/** The size of a picture whose parts stand one below another in a narrow room, where they need `height`. */
+export const stacked = (room: Size, height: number): Size =>
+  room.width > room.height * 1.1 ? room : { ...room, height: Math.max(room.height, height) };

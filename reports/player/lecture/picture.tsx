@@ -12,20 +12,25 @@ import type { Point } from './view.ts';
 const CLICK_MAX = 12;
 const LINE_MIN = 50;
 
+/** Below this width, the style sheets have the layout for a phone. */
+export const PHONE_WIDTH = 600;
+/** The least height of the picture on a phone, in em. */
+const PHONE_HEIGHT = 31;
+
 const targetOf = (event: Event) => (event.target as Element).closest<SVGElement>(TARGETS);
 
 export function Picture({ page, hands, em }: { page: LecturePage; hands: Hands; em: number }) {
   const { run, cursor, scene, isRevealed } = page;
   const step = page.step && page.isStepOld ? { ...page.step, who: [] } : page.step;
   const svg = useRef<SVGSVGElement>(null);
-  const [size, setSize] = useState({ width: 0, height: 0 });
-  useLayoutEffect(() => {
-    const measure = () => setSize({ width: svg.current?.clientWidth ?? 0, height: svg.current?.clientHeight ?? 0 });
-    const observer = new ResizeObserver(measure);
-    if (svg.current?.parentElement) observer.observe(svg.current.parentElement);
-    measure();
-    return () => observer.disconnect();
-  }, []);
+  const [view, room] = useRoom(em);
+  // The margin of the picture.
+  const wanted = { width: room.width - em, height: room.height - em };
+  const box = {
+    x: em / 2,
+    y: em / 2,
+    ...(wanted.width > 0 && wanted.height > 0 ? (scene.sizeIn?.(wanted, em) ?? wanted) : wanted),
+  };
   useLayoutEffect(() => {
     if (svg.current) describe(svg.current, page, hands);
   });
@@ -38,28 +43,53 @@ export function Picture({ page, hands, em }: { page: LecturePage; hands: Hands; 
   };
   const { time } = cursor;
   const event = time >= run.from && time <= run.until ? run.eventAt(time) : -1;
-  const box = { x: em / 2, y: em / 2, width: size.width - em, height: size.height - em };
   const origin = line.length > 0 ? svg.current?.getBoundingClientRect() : undefined;
   return (
-    // biome-ignore lint/a11y/useSemanticElements: SVG has no fieldset.
-    <svg
-      ref={svg}
-      role="group"
-      id="l-picture"
-      aria-label="The cluster"
-      data-tool={hands.tool}
-      font-size={em}
-      {...handlers}
-      onKeyDown={pressed}
-      onFocusIn={(focus) => hands.setAim(targetOf(focus))}
-      onFocusOut={() => hands.setAim(null)}
+    <div
+      ref={view}
+      class="l-view"
+      data-wider={box.width > wanted.width || undefined}
+      data-higher={box.height > wanted.height || undefined}
     >
-      {box.width > 0 && box.height > 0 && scene.picture({ run, time, event, step, box, em, isRevealed })}
-      {origin && (
-        <polyline class="l-line" points={line.map(({ x, y }) => `${x - origin.x},${y - origin.y}`).join(' ')} />
-      )}
-    </svg>
+      {/* biome-ignore lint/a11y/useSemanticElements: SVG has no fieldset. */}
+      <svg
+        ref={svg}
+        width={box.width + em}
+        height={box.height + em}
+        role="group"
+        id="l-picture"
+        aria-label="The cluster"
+        data-tool={hands.tool}
+        font-size={em}
+        {...handlers}
+        onKeyDown={pressed}
+        onFocusIn={(focus) => hands.setAim(targetOf(focus))}
+        onFocusOut={() => hands.setAim(null)}
+      >
+        {box.width > 0 && box.height > 0 && scene.picture({ run, time, event, step, box, em, isRevealed })}
+        {origin && (
+          <polyline class="l-line" points={line.map(({ x, y }) => `${x - origin.x},${y - origin.y}`).join(' ')} />
+        )}
+      </svg>
+    </div>
   );
+}
+
+/** The size of the stage. On a phone, its height follows that of the picture. */
+function useRoom(em: number) {
+  const view = useRef<HTMLDivElement>(null);
+  const [room, setRoom] = useState({ width: 0, height: 0 });
+  useLayoutEffect(() => {
+    const stage = view.current?.parentElement;
+    if (!stage) return;
+    const measure = () =>
+      setRoom({ width: stage.clientWidth, height: innerWidth < PHONE_WIDTH ? PHONE_HEIGHT * em : stage.clientHeight });
+    const observer = new ResizeObserver(measure);
+    observer.observe(stage);
+    measure();
+    return () => observer.disconnect();
+  }, [em]);
+  return [view, room] as const;
 }
 
 /** Tells clicks from drawn lines. A click goes to what was under the pointer at first, because messages move. */

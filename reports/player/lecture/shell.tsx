@@ -9,7 +9,7 @@ import { clamp } from './geometry.ts';
 import { useHands } from './hands.ts';
 import { Inspector } from './inspector.tsx';
 import type { LecturePage } from './page.tsx';
-import { Picture } from './picture.tsx';
+import { PHONE_WIDTH, Picture } from './picture.tsx';
 import { Playback, useKeys } from './playback.tsx';
 import { PuzzleBar, PuzzlePanel } from './puzzle/panel.tsx';
 import { Settings } from './settings.tsx';
@@ -24,7 +24,7 @@ const WIDE = 1000;
 
 /** The size of normal text for the window's size. */
 function useEm(): number {
-  const measure = () => Math.round(clamp(Math.min(innerWidth / 71, innerHeight / 41), innerWidth < 600 ? 13 : 14, 32));
+  const measure = () => Math.round(clamp(Math.min(innerWidth / 71, innerHeight / 41), 14, 32));
   const [em, setEm] = useState(measure);
   useLayoutEffect(() => {
     const resized = () => setEm(measure());
@@ -112,6 +112,18 @@ function Player({ page, isWide, isStoryBeside }: { page: LecturePage; isWide: bo
         )}
       </Head>
       <Caption page={page} em={em} />
+      {/* The controls show below the picture, but Tab reaches them before its many targets. */}
+      <div class="l-controls">
+        <Playback page={page} />
+        {puzzle && <PuzzleBar puzzle={puzzle} link={host.link} />}
+        <div class="l-bench">
+          {!puzzle && scene.settings && (
+            <Settings settings={scene.settings} onChoose={(path, value) => page.choose(path, value)} />
+          )}
+          <Tools page={page} hands={hands} />
+        </div>
+        {!puzzle && <Changes page={page} />}
+      </div>
       <div class="l-body">
         <div class="l-stage">
           <Picture page={page} hands={hands} em={em} />
@@ -127,17 +139,6 @@ function Player({ page, isWide, isStoryBeside }: { page: LecturePage; isWide: bo
             <Changes page={page} />
           </aside>
         )}
-      </div>
-      <div class="l-controls">
-        {puzzle && <PuzzleBar puzzle={puzzle} link={host.link} />}
-        <div class="l-bench">
-          {!puzzle && scene.settings && (
-            <Settings settings={scene.settings} onChoose={(path, value) => page.choose(path, value)} />
-          )}
-          <Tools page={page} hands={hands} />
-        </div>
-        {!puzzle && <Changes page={page} />}
-        <Playback page={page} />
       </div>
     </div>
   );
@@ -225,14 +226,19 @@ function Caption({ page, em }: { page: LecturePage; em: number }) {
   // The caption has a fixed height, so that the picture stays still. A long text gets smaller letters.
   useLayoutEffect(() => {
     const element = box.current;
-    for (let size = 1.55; element && size > 0.9; size -= 0.1) {
+    for (let size = innerWidth < PHONE_WIDTH ? 1.25 : 1.55; element && size > 0.9; size -= 0.1) {
       element.style.fontSize = `${size}em`;
       if (element.scrollHeight <= element.clientHeight + 1) break;
     }
   }, [text, em, innerWidth]);
+  // The first Tab then leads to the controls. A player in a lesson must not take the keys from its page.
+  useLayoutEffect(() => {
+    const isFree = document.activeElement === document.body && !page.host.options.isEmbedded;
+    if (isFree) box.current?.parentElement?.focus({ preventScroll: true });
+  }, []);
   const isPast = step !== null && page.isStepOld;
   return (
-    <div class="l-caption">
+    <div class="l-caption" tabindex={-1}>
       <p ref={box} aria-live="polite" data-kind={step?.kind} class={isPast ? 'l-past' : ''}>
         {isPast && <small>At {lectureTime(step.at, run.ended)}: </small>}
         <span id="l-said">{text}</span>
@@ -247,7 +253,7 @@ function Notice({ page }: { page: LecturePage }) {
   const { news, live } = host;
   const notice = (role: 'alert' | 'status', text: string, label: string, action: (() => void) | null) => (
     <div class={`l-notice l-${role}`}>
-      <p role={role}>
+      <p role={role} data-lines={text.includes('\n') || undefined}>
         {text}
         {news.needsEngine && <code id="l-command">{host.command()}</code>}
       </p>

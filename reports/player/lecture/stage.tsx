@@ -53,7 +53,7 @@ export class Stage {
     const { root, run, tints } = this;
     const { clientWidth: width, clientHeight: height } = root;
     if (width === 0) return;
-    const em = clamp(Math.min(width / 42, height / 15), 13, 21);
+    const em = clamp(Math.min(width / 42, height / 15), 14, 21);
     const box = { x: em / 2, y: em / 4, width: width - em, height: height - em * (tints ? 1.8 : 0.5) };
     const step = { at: time, text: '', kind: 'event', rank: 1, who: actors };
     const frame = { run, time, event, step, box, em, isRevealed: true };

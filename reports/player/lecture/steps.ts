@@ -27,7 +27,7 @@ export function stepsOf(run: Run, scene: Scene, isRevealed: boolean): Step[] {
     !replaced.includes(kind) && !(told.has(at) && ['operation', 'answer', 'mark'].includes(kind));
   const own = run.document.steps.filter(isKept).map((step) => inPlainWords(run, without(run, step, replaced)));
   const messages = scene.followsMessages ? messageSteps(run) : [];
-  const all = [...recoverySteps(run), ...changeSteps(run), ...scene.steps, ...own, ...operations, ...retries];
+  const all = [...recoverySteps(run), ...changeSteps(run), ...news(run, scene), ...own, ...operations, ...retries];
   // The first caption is the scenario's description, or its author's own.
   const derived = [...all, ...messages]
     .map((step) => asLoss(run, step))
@@ -38,6 +38,12 @@ export function stepsOf(run: Run, scene: Scene, isRevealed: boolean): Step[] {
   const steps = [...instants.values()].map(join).sort((a, b) => a.at - b.at);
   // The story of a violation gives the verdict away. A view or an author has better words for the picture.
   return isRevealed && scene.steps.length === 0 && captions.length === 0 ? withExplanation(run, steps) : steps;
+}
+
+/** A recording that begins late restates all that the nodes show at its first instant. None of it has happened then. */
+function news(run: Run, { steps, coversWholeRun }: Scene): Step[] {
+  if (run.from === 0 || coversWholeRun) return steps;
+  return steps.filter((step) => step.at !== run.events.at[0] || run.document.steps.includes(step));
 }
 
 /** Removes the parts of a joined step that the view tells in its own words. */

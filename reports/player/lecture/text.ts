@@ -2,6 +2,11 @@
 
 import type { Operation, Run } from './run.ts';
 
+/** The smallest text, in pixels. What has no room at this size is shortened or left out. */
+export const TEXT_MIN = 11;
+
+export const readable = (size: number) => Math.max(size, TEXT_MIN);
+
 const ruler = document.createElement('canvas').getContext('2d');
 const widths = new Map<string, number>();
 

@@ -32,7 +32,7 @@ function hint({ moves, host, run }: LecturePage, hands: Hands): string {
     moves.allows('Drop') && 'a message to drop it',
     run.document.puzzle && moves.allows('Heal') && 'a fault to end it',
   ].filter(Boolean);
-  const line = moves.allows('Partition') ? ' Draw a line to split the network.' : '';
+  const line = moves.allows('Partition') && verb === 'Click' ? ' Draw a line to split the network.' : '';
   const hasButtons = TOOLS.some(([tool]) => tool !== 'Inspect' && tool !== 'Edit' && moves.allows(tool));
   const gestures = `${clicks.length > 0 ? `${verb} ${clicks.join(', ')}.` : ''}${line}`;
   return gestures || (hasButtons ? 'Go to a moment, press a button, then choose a node.' : '');

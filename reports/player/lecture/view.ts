@@ -7,13 +7,13 @@ import type { Move } from './moves.ts';
 import type { LecturePage } from './page.tsx';
 import type { Flight, Operation, Run, Step } from './run.ts';
 
-/** A rectangle of the picture, in CSS pixels. */
-export interface Box {
-  x: number;
-  y: number;
+export interface Size {
   width: number;
   height: number;
 }
+
+/** A rectangle of the picture, in CSS pixels. */
+export interface Box extends Point, Size {}
 
 export interface Point {
   x: number;
@@ -30,7 +30,7 @@ export interface Frame {
   step: Step | null;
   /** The whole picture. On a phone it is higher than wide. */
   box: Box;
-  /** The size of normal text in pixels: about 13 on a phone, 18 on a laptop, 26 on a projector. */
+  /** The size of normal text in pixels: 14 on a phone, 18 on a laptop, 26 on a projector. Up to a fifth less is readable. */
   em: number;
   /** Whether the viewer has asked for the verdict. Until then, a picture must not give it away. */
   isRevealed: boolean;
@@ -61,6 +61,8 @@ export interface Editor {
 export interface Scene {
   /** The content of an `<svg>` whose units are CSS pixels. */
   picture(frame: Frame): JSX.Element;
+  /** The size that the picture needs for readable text, if `room` may be too small. The viewer scrolls to the rest. */
+  sizeIn?(room: Size, em: number): Size;
   /** Steps whose captions say why. They replace the run's own steps of the kinds in `replaces`. */
   steps: Step[];
   replaces?: string[];
@@ -121,11 +123,13 @@ export interface ClusterProps {
   detached?: number[];
   /**
    * A node's colour and the line below its name. Default: by its role. `state` has all that the picture tells of the
-   * node, for its accessible name. Default: the note.
+   * node, for its accessible name. Default: the note. `names` replace its own; the first that fits shows.
    */
-  look?: (node: number) => { fill?: string; ink?: string; note?: string; state?: string };
+  look?: (node: number) => { fill?: string; ink?: string; note?: string; state?: string; names?: string[] };
   /** Draws around a node, with the origin at its centre. */
   decorate?: (node: number, radius: number) => ComponentChildren;
+  /** The room of a node's decoration, from its centre, which labels of messages must not cover. */
+  decoration?: (node: number, radius: number) => Box | undefined;
   /** Draws between the links and the nodes. */
   underlay?: (place: (peer: number) => Point, radius: number) => ComponentChildren;
   /** Where the notes go. Default: `outside` the ring, unless `place` or `decorate` is given. */

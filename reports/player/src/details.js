@@ -20,14 +20,15 @@ export class Details {
   /** `touch` has the buttons that change the run; null on a page without the engine. */
   constructor(box, run, { select, goTo, touch }) {
     [this.box, this.run, this.select, this.goTo, this.touch] = [box, run, select, goTo, touch];
-    this.known = '';
+    [this.known, this.shown] = ['', ''];
   }
 
   draw(view) {
     const { selected } = view;
     const state = JSON.stringify([selected, this.circumstances(view)]);
     if (state === this.known) return;
-    this.known = state;
+    const isNew = JSON.stringify(selected) !== this.shown;
+    [this.known, this.shown] = [state, JSON.stringify(selected)];
     this.box.hidden = !selected;
     this.box.replaceChildren();
     if (!selected) return;
@@ -39,6 +40,7 @@ export class Details {
     if (selected.node !== undefined) this.node(selected.node, view);
     else if (selected.flight !== undefined) this.flight(this.run.flights.all[selected.flight]);
     else if (selected.operation) this.operation(this.run.operationAt.get(selected.operation));
+    if (isNew) this.box.scrollIntoView({ block: 'nearest' });
   }
 
   /** All that the details of the selected thing depend on, besides the run. */

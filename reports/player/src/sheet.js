@@ -37,9 +37,11 @@ export class Sheet {
   /** The text, or its beginning with an ellipsis where there is less room. */
   fit(text, size, room) {
     if (this.width(text, size) <= room) return text;
-    let end = text.length;
-    while (end > 1 && this.width(`${text.slice(0, end)}…`, size) > room) end -= 1;
-    return end > 1 ? `${text.slice(0, end)}…` : '';
+    // The number at the end of a name tells its instances apart.
+    const tail = `…${/\d{0,3}$/.exec(text)[0]}`;
+    let end = text.length - tail.length;
+    while (end > 1 && this.width(text.slice(0, end) + tail, size) > room) end -= 1;
+    return end > 1 ? text.slice(0, end) + tail : '';
   }
 
   line(x1, y1, x2, y2, stroke, width = 1, dash = []) {

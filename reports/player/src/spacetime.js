@@ -84,7 +84,7 @@ export class SpaceTime {
     const lanes = this.lanes(flights, view);
     const hasClients = flights.some(({ from, to }) => from < 0 || to < 0);
     const rows = lanes.length + (hasClients ? 1 : 0);
-    this.left = width < 500 ? 40 : 64;
+    this.left = Math.min(Math.max(40, this.namesWidth(lanes) + 10), width / 4);
     const row = (height - TOP - 4) / Math.max(rows, 1);
     this.y = new Map(lanes.map((peer, place) => [peer, TOP + row * (place + (hasClients ? 1.5 : 0.5))]));
     this.clients = hasClients ? TOP + row / 2 : null;
@@ -132,6 +132,10 @@ export class SpaceTime {
     const name = sheet.fit(run.name(peer), 14, this.left - 6);
     sheet.text(name, 2, y, { size: 14, bold: isSelected, fill: isSelected ? color('ink') : color('muted') });
     sheet.place({ node }, 16, y, 16);
+  }
+
+  namesWidth(lanes) {
+    return Math.max(...lanes.map((peer) => this.sheet.width(this.run.name(peer), 14)));
   }
 
   arrows(flights, view) {

@@ -1,6 +1,12 @@
 // Moves through the course's pages as a student does.
 
 import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
+
+const ROOT = new URL('../../../', import.meta.url);
+export const read = (path) => readFileSync(new URL(path, ROOT), 'utf8');
+export const namesIn = (path) => readdirSync(new URL(path, ROOT)).map((file) => file.replace(/\.\w+$/, ''));
+export const LESSONS = namesIn('book/src/lessons/');
 
 const READY = 'html[data-player="ready"] .l-shell[aria-busy="false"]';
 

@@ -2,21 +2,17 @@
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { firefox } from 'playwright-core';
-import { firstVisit, follow, goTo, loaded, solvedIn } from './course.js';
+import { firstVisit, follow, goTo, LESSONS, loaded, namesIn, read, solvedIn } from './course.js';
 import { SCREENS } from './lecture.js';
 import { close, folder, installed, open, without } from './page.js';
 import { serve, serveFolder } from './server.js';
 
-const ROOT = new URL('../../../', import.meta.url);
-const read = (path) => readFileSync(new URL(path, ROOT), 'utf8');
-const namesIn = (path) => readdirSync(new URL(path, ROOT)).map((file) => file.replace(/\.\w+$/, ''));
 const shell = (line) => spawnSync('sh', ['-c', line.replace(/^squall/, '"$SQUALL"')], { encoding: 'utf8' });
 
-const LESSONS = namesIn('book/src/lessons/');
 const PUZZLES = namesIn('scenarios/library/puzzle/').map((name) => `puzzle/${name}`);
 
 const [verb, ...options] = /^cargo run -- (.*)$/m.exec(read('README.md'))[1].split(' ');

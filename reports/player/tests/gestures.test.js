@@ -75,6 +75,8 @@ for (const [hand, screen] of [
     });
 
     await t.test('a line splits the cluster with its client, and a click heals it', async () => {
+      // A finger scrolls until it holds the tool.
+      if (player.hasTouch) await player.touch('#l-partition');
       await player.draw(await lineBelowTheLeader(player));
       assert.match(
         decodeURIComponent(player.page.url()),

@@ -151,8 +151,7 @@ class Lecture {
       };
       const all = (selector) => [...document.querySelectorAll(selector)];
       const picture = document.querySelector('#l-picture').getBoundingClientRect();
-      // With a puzzle, a phone scrolls.
-      const scrolls = innerWidth < 600 && document.querySelector('.l-aside');
+      const scrolls = innerWidth < 600;
       const screen = { left: 0, top: -scrollY, right: innerWidth, bottom: scrolls ? Infinity : innerHeight };
       return [
         ...all('#l-picture :is(text, [data-peer])').filter((element) => isOutside(element, picture)),

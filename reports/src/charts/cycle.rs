@@ -32,7 +32,7 @@ pub fn cycle_graph(check: &str, witness: &Witness, case: &ViolationContext<'_>) 
     if !ring.iter().all(|position| matches!(entries[*position].operation.call, Call::Txn(_))) {
         return None;
     }
-    let mut canvas = Canvas::new(&format!("cycle {check}"), WIDTH);
+    let mut canvas = Canvas::new(&format!("cycle {check}{}", case.id), WIDTH);
     let headline = violation(check, witness);
     let top = heading(&mut canvas, "cycle", &case.title, &headline);
     let boxes = ring_layout(ring.len(), top);

@@ -31,7 +31,7 @@ pub fn draw_role_counts(
     y.ticks.retain(|(tick, _)| *tick <= nodes as f64);
     let chart = Chart { rect, x: Axis::time(lanes.end_ns, 10), y };
     let title = format!("all {} nodes by state{above}", crate::draw::number::whole(nodes as u64));
-    canvas.text(rect.x, rect.y - 8.0, &title, &LABEL);
+    canvas.text(rect.x, rect.y - 8.0, &crate::draw::text::fit(&title, LABEL.size, false, rect.w), &LABEL);
     canvas.rect(rect, &Paint::solid(PAPER));
     chart.shade_faults(canvas, faults);
     let column_ns = chart.x.to / columns as f64;

@@ -25,7 +25,7 @@ pub(crate) fn plots(run: &Run<'_>) -> Vec<Picture> {
 pub(crate) fn witness_diagrams(run: &Run<'_>) -> Vec<Picture> {
     let mut pictures = Vec::new();
     let mut case = ViolationContext::for_run(run.record);
-    case.width = run.width();
+    (case.width, case.id) = (run.width(), run.id);
     for (i, (check, witness)) in run.witnesses().take(WITNESSES_MAX).enumerate() {
         for (stem, plot) in WITNESS_PLOTS {
             if let Some(svg) = plot(check, witness, &case) {

@@ -19,7 +19,7 @@ use crate::draw::canvas::{Canvas, Paint, Rect};
 use crate::draw::chart::Chart;
 use crate::draw::heading::{LegendEntry, draw_legend, heading, run_name};
 use crate::draw::number::whole;
-use crate::draw::style::{CUT_OFF, LABEL, LANE_BG, MARGIN, MUTED, SMALL, UNDER_FAULT};
+use crate::draw::style::{CUT_OFF, LABEL, LANE_BG, Layout, MARGIN, MUTED, SMALL, UNDER_FAULT};
 use crate::draw::text::{fit, fit_node};
 
 /// Maximum cluster size at which every node gets a lane.
@@ -34,10 +34,13 @@ const LEFT: f64 = 156.0;
 pub fn timeline(run: &Run<'_>) -> String {
     let record = run.record;
     let (lanes, roles) = (Lanes::new(record), Roles::of(record));
-    let mut canvas = Canvas::new("timeline", run.width());
+    let mut canvas = Canvas::new(&format!("timeline{}", run.id), run.width());
     let description = summary(run, &lanes, &roles);
-    let subtitle =
-        if run.is_slide { crate::data::summary::story(run, None).sentence } else { description.clone() };
+    let subtitle = if run.layout == Layout::Slide {
+        crate::data::summary::story(run, None).sentence
+    } else {
+        description.clone()
+    };
     let mut y = heading(&mut canvas, "timeline", &run_name(record), &subtitle);
     y = draw_legend(&mut canvas, MARGIN, y, &legend(run, &lanes, &roles)) + 4.0;
     let mut chart = Chart {

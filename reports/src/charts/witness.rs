@@ -37,7 +37,7 @@ pub fn witness(check: &str, witness: &Witness, case: &ViolationContext<'_>) -> O
     if ops.is_empty() {
         return None;
     }
-    let mut canvas = Canvas::new(&format!("witness {check}"), case.width);
+    let mut canvas = Canvas::new(&format!("witness {check}{}", case.id), case.width);
     let headline = violation(check, witness);
     let mut y = heading(&mut canvas, "witness", &case.title, &headline);
     y = draw_legend(&mut canvas, MARGIN, y, &legend(&ops)) + 4.0;

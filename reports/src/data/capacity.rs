@@ -24,8 +24,8 @@ pub struct LoadSample {
 #[derive(Clone, Debug)]
 pub struct CapacityReport {
     pub scenario: String,
-    /// The answer, and then remarks.
-    pub sentences: Vec<String>,
+    /// The answer in one sentence.
+    pub headline: String,
     /// The scenario's own load.
     pub load: f64,
     pub bars: Vec<CapacityBar>,
@@ -33,7 +33,4 @@ pub struct CapacityReport {
     pub curve: Vec<LoadSample>,
     /// The highest load at which the healthy system recovers from a stall, if that is below its capacity.
     pub after_stall: Option<f64>,
-    /// The table of all figures.
-    pub head: Vec<String>,
-    pub cells: Vec<Vec<String>>,
 }

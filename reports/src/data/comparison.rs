@@ -24,12 +24,8 @@ pub struct Comparison {
     pub worlds: u64,
     /// The metrics, the most important first: a chart holds only the first twelve.
     pub metrics: Vec<ComparedMetric>,
-    /// Conclusions, one sentence per metric.
-    pub conclusions: Vec<String>,
     /// Provenance of the results: seeds and version.
     pub origin: String,
-    /// Command that repeats the comparison; may be empty.
-    pub replay: String,
     /// Per-phase results of each candidate, present if the comparison shows a trade-off.
     pub phases: Option<PhaseTable>,
 }

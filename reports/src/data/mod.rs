@@ -3,6 +3,7 @@
 //!
 //! This crate defines these types itself so that it depends only on records and verdicts.
 
+pub mod answer;
 pub mod capacity;
 #[cfg(feature = "pictures")]
 pub mod comparison;
@@ -29,8 +30,7 @@ use checks::metric::gossip::infection_curve::Curve;
 use checks::verdict::{Verdict, Witness};
 use sim_core::records::Record;
 
-#[cfg(feature = "pictures")]
-use crate::draw::style::{SLIDE_WIDTH, WIDTH};
+use crate::draw::style::Layout;
 
 /// The result of one check on a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -60,8 +60,9 @@ pub struct Run<'a> {
     pub as_expected: Option<bool>,
     /// The reasons to doubt the verdict, one sentence each.
     pub caveats: &'a [String],
-    /// Whether to lay out charts for slides: at half the width, so that text appears twice as large on screen.
-    pub is_slide: bool,
+    pub layout: Layout,
+    /// Sets the IDs of its timeline and its violations' diagrams apart from those of other runs on the same page.
+    pub id: &'a str,
 }
 
 impl<'a> Run<'a> {
@@ -76,14 +77,15 @@ impl<'a> Run<'a> {
             about: "",
             as_expected: None,
             caveats: &[],
-            is_slide: false,
+            layout: Layout::Page,
+            id: "",
         }
     }
 
     /// Returns the layout width of the charts, in pixels.
     #[cfg(feature = "pictures")]
     pub(crate) fn width(&self) -> f64 {
-        if self.is_slide { SLIDE_WIDTH } else { WIDTH }
+        self.layout.width()
     }
 
     /// Returns the name and witness of each failed check.
@@ -116,23 +118,8 @@ pub struct Distributions {
     /// The indexes of the runs without a verdict.
     pub undecided: Vec<usize>,
     pub metrics: Vec<MetricOverSeeds>,
-    /// Command that repeats the exploration; may be empty.
-    pub replay: String,
     /// Infection curves (spread of an update across nodes), for the runs that have one.
     pub curves: Vec<Curve>,
-}
-
-/// The reasons why an exploration without failures may prove less than it seems to.
-#[derive(Clone, Debug)]
-pub struct Doubts {
-    pub has_checks: bool,
-    /// Number of runs that neither passed nor failed.
-    pub undecided: u64,
-    pub sentences: Vec<String>,
-}
-
-impl Doubts {
-    pub const NONE: Doubts = Doubts { has_checks: true, undecided: 0, sentences: Vec::new() };
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -1,9 +1,6 @@
 //! Input data for the report of a metastability search: a search for the shortest temporary disturbance (trigger) from
 //! which a system does not recover.
 
-use crate::draw::number::duration;
-use crate::pages::table::Table;
-
 /// Results of a search for the shortest trigger that causes a metastable failure.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Stability {
@@ -22,8 +19,6 @@ pub struct Stability {
     pub sizes: Vec<String>,
     /// Results for each load level.
     pub loads: Vec<LoadPoint>,
-    /// Conclusions, as sentences.
-    pub conclusions: Vec<String>,
 }
 
 /// Results at one load level.
@@ -69,30 +64,5 @@ impl TriggerThreshold {
             TriggerThreshold::Shortest { stuck } | TriggerThreshold::Between { stuck, .. } => Some(*stuck),
             _ => None,
         }
-    }
-
-    fn table_cells(&self) -> [String; 2] {
-        match self {
-            TriggerThreshold::Overloaded | TriggerThreshold::Unknown => ["–".into(), "–".into()],
-            TriggerThreshold::Never => ["every one tried".into(), "none tried".into()],
-            TriggerThreshold::Shortest { stuck } => ["none tried".into(), duration(*stuck)],
-            TriggerThreshold::Between { recovers, stuck } => [duration(*recovers), duration(*stuck)],
-        }
-    }
-}
-
-impl Stability {
-    /// Returns a table with a row for each load and trigger size.
-    pub(crate) fn table(&self) -> Table {
-        let mut rows = Vec::new();
-        for load in &self.loads {
-            for (i, threshold) in load.sizes.iter().enumerate() {
-                let size = self.sizes.get(i).cloned().unwrap_or_else(|| "as it is".into());
-                let [recovers, stuck] = threshold.table_cells();
-                rows.push(vec![load.label.clone(), load.region.clone(), size, recovers, stuck]);
-            }
-        }
-        let head = ["load", "region", "size", "recovers from", "stuck after"];
-        Table { title: "Thresholds".into(), head: head.map(str::to_string).into(), rows, numbers: vec![3, 4] }
     }
 }

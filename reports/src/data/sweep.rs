@@ -1,6 +1,6 @@
 //! Input data for the report of a parameter sweep.
 
-use crate::draw::number::{metric_within, short};
+use crate::draw::number::short;
 use crate::pages::table::Table;
 
 /// Results of a parameter sweep, prepared for the report.
@@ -21,8 +21,6 @@ pub struct Sweep {
     pub front: Vec<usize>,
     /// Sensitivity estimates, one per metric.
     pub sensitivity: Vec<Sensitivity>,
-    /// Conclusions, as sentences.
-    pub conclusions: Vec<String>,
 }
 
 /// A setting that the sweep varies.
@@ -62,28 +60,6 @@ pub struct Sensitivity {
 }
 
 impl Sweep {
-    pub fn table(&self) -> Table {
-        let row = |(index, point): (usize, &Point)| {
-            let mut cells = vec![point.label.clone(), point.worlds.to_string()];
-            for (name, (mean, ci95)) in self.metrics.iter().zip(&point.means) {
-                cells.push(if mean.is_finite() { metric_within(name, *mean, *ci95) } else { "–".into() });
-            }
-            let mut notes: Vec<&str> = Vec::new();
-            notes.extend((self.best == Some(index)).then_some("best"));
-            notes.extend(self.front.contains(&index).then_some("on the front"));
-            notes.extend((!point.keeps).then_some("breaks a bound"));
-            cells.push(notes.join(", "));
-            cells
-        };
-        let head = ["point".to_string(), "runs".to_string()];
-        Table {
-            title: "Points".into(),
-            head: head.into_iter().chain(self.metrics.clone()).chain([String::new()]).collect(),
-            rows: self.points.iter().enumerate().map(row).collect(),
-            numbers: (1..self.metrics.len() + 2).collect(),
-        }
-    }
-
     pub(crate) fn sensitivity_table(&self, estimate: &Sensitivity) -> Table {
         let cell = |value: Option<f64>| value.map_or("–".to_string(), short);
         let row = |(parameter, (line, share)): (&Parameter, &(Option<f64>, Option<f64>))| {

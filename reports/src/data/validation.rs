@@ -13,10 +13,7 @@ pub struct RouteCurves {
 #[derive(Clone, Debug)]
 pub struct ValidationReport {
     pub scenario: String,
-    /// The verdict, and then remarks.
-    pub sentences: Vec<String>,
+    /// The verdict in one sentence.
+    pub headline: String,
     pub routes: Vec<RouteCurves>,
-    /// The table of all figures.
-    pub head: Vec<String>,
-    pub cells: Vec<Vec<String>>,
 }

@@ -21,6 +21,9 @@ pub struct ViolationContext<'a> {
     /// Layout width of the diagrams, in pixels.
     #[cfg_attr(not(feature = "pictures"), expect(dead_code, reason = "only pictures have a width"))]
     pub(crate) width: f64,
+    /// As in [`crate::data::Run::id`].
+    #[cfg_attr(not(feature = "pictures"), expect(dead_code, reason = "only pictures have IDs"))]
+    pub(crate) id: &'a str,
     nodes: &'a [NodeInfo],
     /// Number of clients in the run; 0 for an external history.
     clients: usize,
@@ -48,6 +51,7 @@ impl<'a> ViolationContext<'a> {
             title: run_name(record),
             history,
             width: WIDTH,
+            id: "",
             nodes,
             clients: record.clients.len(),
             names: None,
@@ -67,6 +71,7 @@ impl<'a> ViolationContext<'a> {
             title: file.to_string(),
             history,
             width: WIDTH,
+            id: "",
             nodes: &[],
             clients: 0,
             names: Some(names),

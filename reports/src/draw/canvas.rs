@@ -14,7 +14,7 @@ use crate::draw::number::coordinate;
 
 pub use crate::draw::paint::{Anchor, Fill, Hatch, Paint, Rect, Type};
 use crate::draw::paint::{Color, FONTS, PAPER};
-use crate::draw::style::{SLIDE_WIDTH, WIDTH};
+use crate::draw::style::{PHONE_WIDTH, SLIDE_WIDTH, WIDTH};
 
 /// An SVG document being drawn.
 #[derive(Clone, Debug)]
@@ -54,6 +54,12 @@ impl Canvas {
     #[must_use]
     pub fn width(&self) -> f64 {
         self.width
+    }
+
+    /// Returns whether the canvas is as narrow as a phone.
+    #[must_use]
+    pub fn is_phone(&self) -> bool {
+        self.width <= PHONE_WIDTH
     }
 
     /// Places the finished SVG of another canvas.

@@ -10,6 +10,7 @@ use crate::draw::axis::Axis;
 use crate::draw::canvas::{Canvas, Rect, Type};
 use crate::draw::plotters_backend::{CanvasBackend, UNITS_PER_PIXEL};
 use crate::draw::style::{Color, GRID, INK, LABEL, MUTED, SMALL};
+use crate::draw::text::fit;
 
 /// Height below a chart for tick labels and the axis title, in pixels.
 const X_AXIS_HEIGHT: f64 = 46.0;
@@ -89,6 +90,8 @@ impl Chart {
             MeshPart::XAxis => (0, units(X_AXIS_HEIGHT), rgb(INK).to_rgba(), LABEL.size),
             MeshPart::YAxis => (units(widest + Y_TITLE_WIDTH), 0, TRANSPARENT, 15.0),
         };
+        let middle = self.rect.x + self.rect.w / 2.0;
+        let title_width = 2.0 * middle.min(canvas.width() - middle);
         let grid_color = if part == MeshPart::Grid { rgb(GRID).to_rgba() } else { TRANSPARENT };
         // Add one unit to each dimension, because plotters' coordinate range stops one unit short of an area's edge.
         let size = (left + units(self.rect.w) + 1, units(self.rect.h) + 1 + below);
@@ -105,7 +108,7 @@ impl Chart {
                 .set_all_tick_mark_size(units(if part == MeshPart::XAxis { 5.0 } else { 4.0 }))
                 .label_style(text_style(SMALL))
                 .axis_desc_style(text_style(Type::new(title_size).color(MUTED)))
-                .x_desc(&self.x.title)
+                .x_desc(fit(&self.x.title, title_size, false, title_width))
                 .y_desc(&self.y.title)
                 .draw()
         }));

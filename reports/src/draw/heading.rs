@@ -12,6 +12,9 @@ use crate::draw::text::{fit, wrap};
 /// coordinate below it.
 pub fn heading(canvas: &mut Canvas, picture: &str, run: &str, subtitle: &str) -> f64 {
     let max_width = canvas.width() - 2.0 * MARGIN;
+    if canvas.is_phone() {
+        return phone_heading(canvas, picture, subtitle);
+    }
     if canvas.width() <= SLIDE_WIDTH {
         return slide_heading(canvas, run, subtitle);
     }
@@ -35,6 +38,18 @@ fn slide_heading(canvas: &mut Canvas, run: &str, headline: &str) -> f64 {
     }
     let y = 32.0 + 24.0 * lines.len() as f64;
     canvas.text(MARGIN, y - 2.0, &fit(run, SMALL.size, false, max_width), &SMALL.color(MUTED));
+    y + 12.0
+}
+
+/// Draws the chart's name and its subtitle. The page around it names the run.
+fn phone_heading(canvas: &mut Canvas, picture: &str, subtitle: &str) -> f64 {
+    let mut y = 10.0;
+    for (text, look, lines_max) in [(picture, HEADLINE, 2), (subtitle, SMALL.color(MUTED), 8)] {
+        for line in wrap(text, look.size, look.bold, canvas.width() - 2.0 * MARGIN, lines_max) {
+            y += look.size + 6.0;
+            canvas.text(MARGIN, y, &line, &look);
+        }
+    }
     y + 12.0
 }
 

@@ -3,7 +3,6 @@
 
 use checks::metric::declaration::Unit;
 use checks::metric::unit;
-use sim_core::types::number::mean_with_interval;
 pub use sim_core::types::number::{duration, fixed, instant, percent, short, whole};
 
 /// Formats an SVG coordinate with at most one decimal, no trailing zero and no negative zero.
@@ -77,16 +76,9 @@ pub fn metric(name: &str, value: f64) -> String {
     format!("{}{}", short(value / size), unit_suffix(unit))
 }
 
-/// Formats `mean ± half` in the unit that suits the mean.
-#[must_use]
-pub fn metric_within(name: &str, mean: f64, half: f64) -> String {
-    let (_, unit, size) = unit_of(name, mean);
-    mean_with_interval(mean / size, half / size, 2) + &unit_suffix(unit)
-}
-
 #[cfg(test)]
 mod tests {
-    use super::{coordinate, metric, metric_within};
+    use super::{coordinate, metric};
 
     #[test]
     fn a_metric_has_its_declared_unit_or_that_in_its_name() {
@@ -96,12 +88,6 @@ mod tests {
         assert_eq!(metric("latency_ms_p99", 2.5), "2.5 ms");
         assert_eq!(metric("bytes_per_operation", 250.0), "250");
         assert_eq!(metric("ops_per_second", 999.0), "999/s");
-    }
-
-    #[test]
-    fn an_interval_has_the_unit_of_its_mean() {
-        assert_eq!(metric_within("latency_ms_p99", 36.42, 1.2917), "36.4 ± 1.3 ms");
-        assert_eq!(metric_within("amplification", 1.2, 0.0037), "1.2000 ± 0.0037");
     }
 
     #[test]

@@ -1,24 +1,16 @@
-//! Stacks the panels of a chart on as many 16:9 slides as they need.
+//! Stacks the panels of a chart on as many 16:9 sheets as they need, or on one narrow sheet of any height.
 
 use crate::draw::canvas::Canvas;
-use crate::draw::style::{MARGIN, MUTED, SMALL, WIDTH};
+use crate::draw::style::{Layout, MARGIN, MUTED, SMALL, WIDTH};
 
 /// The height of a slide as a fraction of its width.
 pub(crate) const ASPECT: f64 = 9.0 / 16.0;
 const BOTTOM_MARGIN: f64 = 8.0;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Paging {
-    /// One sheet of any height.
-    Whole,
-    Slides,
-}
-
 /// A chart whose sheets all begin with the same heading.
 pub(crate) struct Sheets<'a> {
     name: &'a str,
-    width: f64,
-    paging: Paging,
+    layout: Layout,
     /// Draws the heading, and returns the y coordinate below it.
     head: &'a dyn Fn(&mut Canvas) -> f64,
     /// Each sheet with the y coordinate below its last panel.
@@ -26,13 +18,8 @@ pub(crate) struct Sheets<'a> {
 }
 
 impl<'a> Sheets<'a> {
-    pub(crate) fn new(
-        name: &'a str,
-        width: f64,
-        paging: Paging,
-        head: &'a dyn Fn(&mut Canvas) -> f64,
-    ) -> Sheets<'a> {
-        Sheets { name, width, paging, head, sheets: Vec::new() }
+    pub(crate) fn new(name: &'a str, layout: Layout, head: &'a dyn Fn(&mut Canvas) -> f64) -> Sheets<'a> {
+        Sheets { name, layout, head, sheets: Vec::new() }
     }
 
     /// Adds a panel. `draw` gets the y coordinate of its top, and returns that of its bottom.
@@ -40,13 +27,13 @@ impl<'a> Sheets<'a> {
         if let Some((canvas, top)) = self.sheets.last_mut() {
             let mut longer = canvas.clone();
             let bottom = draw(&mut longer, *top);
-            if self.paging == Paging::Whole || bottom + BOTTOM_MARGIN <= self.width * ASPECT {
+            if self.layout != Layout::Page || bottom + BOTTOM_MARGIN <= WIDTH * ASPECT {
                 *canvas = longer;
                 *top = bottom;
                 return;
             }
         }
-        let mut canvas = Canvas::new(&numbered(self.name, self.sheets.len()), self.width);
+        let mut canvas = Canvas::new(&numbered(self.name, self.sheets.len()), self.layout.width());
         let top = (self.head)(&mut canvas);
         let bottom = draw(&mut canvas, top);
         self.sheets.push((canvas, bottom));

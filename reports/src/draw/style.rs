@@ -15,6 +15,32 @@ pub use crate::draw::paint::{Color, INK, PAPER};
 pub const WIDTH: f64 = 1120.0;
 /// Layout width of charts for slides. They are scaled up to `WIDTH` for display.
 pub const SLIDE_WIDTH: f64 = 560.0;
+/// Layout width of charts for phones. The smallest text has 11 pixels on a screen of 370.
+pub const PHONE_WIDTH: f64 = 470.0;
+
+/// The place for which a chart is drawn.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Layout {
+    /// A wide page. A long chart of a study takes several sheets of 16:9.
+    #[default]
+    Page,
+    /// A projector: half the width, so that text appears twice as large.
+    Slide,
+    Phone,
+}
+
+impl Layout {
+    /// Returns the width in pixels.
+    #[must_use]
+    pub fn width(self) -> f64 {
+        match self {
+            Layout::Page => WIDTH,
+            Layout::Slide => SLIDE_WIDTH,
+            Layout::Phone => PHONE_WIDTH,
+        }
+    }
+}
+
 /// Left, right and bottom margin, in pixels.
 pub const MARGIN: f64 = 24.0;
 

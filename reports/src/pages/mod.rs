@@ -3,11 +3,13 @@
 #[cfg(feature = "pictures")]
 pub mod fleet;
 pub mod folder;
+#[cfg(feature = "pictures")]
+pub mod hunt;
 pub mod player;
 #[cfg(feature = "pictures")]
 pub mod run;
 #[cfg(feature = "pictures")]
-pub(crate) mod study;
+mod study;
 pub mod table;
 #[cfg(feature = "pictures")]
 pub mod write_reports;

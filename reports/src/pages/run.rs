@@ -1,8 +1,10 @@
-//! Builds the HTML report of a run or an exploration: one self-contained file with inline SVGs, suitable for sharing
+//! Builds the HTML report of a run: one self-contained file with inline SVGs, suitable for sharing
 //! and printing.
 //!
 //! Charts, checks and tables need no JavaScript, so the browser's search finds everything. The report of a recorded run
 //! has the player above them ([`crate::pages::player`]).
+
+use std::slice;
 
 use checks::metric::availability::in_flight::outcomes;
 use checks::metric::declaration::Kind;
@@ -15,20 +17,21 @@ use sim_core::types::number::counted;
 
 pub use crate::charts::run_charts::Picture;
 use crate::charts::run_charts::run_pictures;
+use crate::data::Run;
 use crate::data::lanes::end_ns;
 use crate::data::service_tables::{FigureTable, service_tables};
 use crate::data::summary::{Moment, story};
 use crate::data::violation_context::ViolationContext;
 use crate::data::witness::{entry_details, witness_operations};
-use crate::data::{Distributions, Doubts, Run};
 use crate::draw::heading::run_name;
 use crate::draw::markup;
 use crate::draw::number::{duration, instant, metric, unit_of, whole as grouped};
+use crate::draw::style::Layout;
 use crate::draw::text::split_camel_case;
 
 /// The report's style sheet. It follows the reader's light or dark preference, and prints on white.
 const STYLE: &str = include_str!("page.css");
-/// Maximum rows per table. The record has the full data.
+/// Maximum rows per table. The files beside the page have the full data.
 const ROWS_MAX: usize = 200;
 
 /// Renders a run's HTML report without the player.
@@ -68,7 +71,7 @@ fn report(run: &Run<'_>, pictures: &[Picture]) -> Html {
         (Some(false), _) => " The scenario expects otherwise.",
         _ => "",
     };
-    let narrow = run_pictures(&Run { is_slide: true, ..*run });
+    let narrow = run_pictures(&Run { layout: Layout::Phone, ..*run });
     html! {
         h1 { (run_name(record)) }
         @if !run.about.is_empty() { p { (run.about) } }
@@ -82,46 +85,6 @@ fn report(run: &Run<'_>, pictures: &[Picture]) -> Html {
         (faults(record))
         details { summary { "Metrics" } (metrics(run.metrics)) (marks(record)) (network(record)) }
     }
-}
-
-pub(crate) fn exploration_page(
-    input: &Distributions,
-    doubts: &Doubts,
-    pictures: &[&str],
-    folded: &[&str],
-) -> String {
-    let scenario = if input.scenario.is_empty() { "unnamed scenario" } else { &input.scenario };
-    let title = format!("{scenario} · {}", counted(input.seeds.len() as u64, "seed"));
-    let failed = input.failures.len() as u64;
-    let (class, text) = match (failed, input.seeds.is_empty()) {
-        (_, true) => ("unknown", "No runs.".to_string()),
-        (0, false) if !doubts.has_checks => ("unknown", "No checks were run.".to_string()),
-        (0, false) if doubts.undecided > 0 => {
-            ("unknown", format!("No verdict in {}.", counted(doubts.undecided, "run")))
-        }
-        (0, false) => ("pass", "Every check passed on every seed.".to_string()),
-        _ => ("fail", format!("{}.", counted(failed, "failure"))),
-    };
-    let rows: Vec<Vec<String>> = input
-        .failures
-        .iter()
-        .map(|failure| {
-            let seed = input.seeds.get(failure.run).map_or_else(String::new, u64::to_string);
-            vec![seed, failure.check.clone(), failure.detail.clone(), failure.replay.clone()]
-        })
-        .collect();
-    let body = html! {
-        h1 { (title) }
-        p class={ "verdict " (class) } { (text) }
-        @for sentence in &doubts.sentences { p { (sentence) } }
-        (replay_command(&input.replay))
-        @for svg in pictures { (figure(svg, None)) }
-        @if !folded.is_empty() {
-            details { summary { "More metrics" } @for svg in folded { (figure(svg, None)) } }
-        }
-        (table("Failures", &["seed", "check", "why", "replay"], &rows, &[0]))
-    };
-    page(&title, body)
 }
 
 pub(crate) fn page(title: &str, body: Html) -> String {
@@ -152,21 +115,25 @@ pub(crate) fn replay_command(command: &str) -> Html {
     html! { @if !command.is_empty() { p { "Reproduce: " code { (command) } } } }
 }
 
-/// Embeds each chart as a `<figure>`. If `narrow` has a narrow-screen version under the same name, embeds that too.
-pub(crate) fn figures<'a>(pictures: impl IntoIterator<Item = &'a Picture>, narrow: &[Picture]) -> Html {
+/// Embeds each chart, and the version for a phone that `narrow` has under the same name.
+pub(crate) fn figures(pictures: &[Picture], narrow: &[Picture]) -> Html {
     html! {
         @for (name, svg) in pictures {
-            (figure(svg, narrow.iter().find(|(other, _)| other == name).map(|(_, svg)| svg.as_str())))
+            @let phone = narrow.iter().find(|(other, own)| other == name && own != svg);
+            // A story leads to a chart by the name of its file.
+            div data-file=(name) { (figure(slice::from_ref(svg), phone.map(|(_, own)| slice::from_ref(own)).unwrap_or_default())) }
         }
     }
 }
 
-/// Embeds a chart and its larger-text variant for narrow screens. Both are finished SVG from a canvas.
-fn figure(wide: &str, narrow: Option<&str>) -> Html {
-    let Some(narrow) = narrow.filter(|narrow| *narrow != wide) else {
-        return html! { figure { (Html::from_already_escaped(wide.to_string())) } };
-    };
-    html! { figure { div.wide { (Html::from_already_escaped(wide.to_string())) } div.narrow { (Html::from_already_escaped(narrow.to_string())) } } }
+/// Embeds the sheets of a chart, and those that replace them on a phone. Without these, a phone scrolls the chart.
+pub(crate) fn figure(wide: &[String], narrow: &[String]) -> Html {
+    // A canvas has escaped the text of its SVG.
+    let svg = |sheet: &String| Html::from_already_escaped(sheet.clone());
+    html! {
+        @for sheet in wide { figure.wide[!narrow.is_empty()] { (svg(sheet)) } }
+        @for sheet in narrow { figure.narrow { (svg(sheet)) } }
+    }
 }
 
 fn figure_table(figures: &FigureTable) -> Html {
@@ -175,7 +142,7 @@ fn figure_table(figures: &FigureTable) -> Html {
     table(&(first.to_uppercase() + rest), figures.head, &figures.rows, &numbers)
 }
 
-/// Renders a titled table, or nothing if `rows` is empty. `numbers` lists the indexes of numeric columns.
+/// Renders a table, or nothing if `rows` is empty. `numbers` lists the indexes of numeric columns.
 pub(crate) fn table(title: &str, head: &[&str], rows: &[Vec<String>], numbers: &[usize]) -> Html {
     if rows.is_empty() {
         return Html::default();
@@ -183,17 +150,21 @@ pub(crate) fn table(title: &str, head: &[&str], rows: &[Vec<String>], numbers: &
     let class = |column: usize| numbers.contains(&column).then_some("n");
     html! {
         section {
-            h2 { (title) }
-            table {
-                thead { tr { @for (column, name) in head.iter().enumerate() { th scope="col" class=[class(column)] { (name) } } } }
-                tbody {
-                    @for row in rows.iter().take(ROWS_MAX) {
-                        tr { @for (column, cell) in row.iter().enumerate() { td class=[class(column)] { (cell) } } }
+            @if !title.is_empty() { h2 { (title) } }
+            div.table {
+                table {
+                    @if !head.is_empty() {
+                        thead { tr { @for (column, name) in head.iter().enumerate() { th scope="col" class=[class(column)] { (name) } } } }
+                    }
+                    tbody {
+                        @for row in rows.iter().take(ROWS_MAX) {
+                            tr { @for (column, cell) in row.iter().enumerate() { td class=[class(column)] { (cell) } } }
+                        }
                     }
                 }
             }
             @if rows.len() > ROWS_MAX {
-                p.aside { "and " (grouped((rows.len() - ROWS_MAX) as u64)) " more in the record" }
+                p.aside { "and " (grouped((rows.len() - ROWS_MAX) as u64)) " more in the files of this folder" }
             }
         }
     }

@@ -1,94 +1,67 @@
-//! Renders and writes the HTML report of a campaign of many runs (a comparison, sweep or threshold search):
-//! the answer and its chart, the other conclusions, the other charts, and tables.
+//! Renders the HTML report of many runs: what the terminal says about them, then their charts and further tables.
 
-use std::path::{Path, PathBuf};
+use maud::{Html, html};
 
-use maud::html;
+use crate::data::answer::{Answer, Evidence};
+use crate::pages::run::{figure, page, replay_command, table};
+use crate::pages::table::Table;
 
-use crate::pages::folder::{PAGE, ReportError, make_folder, write_file};
-use crate::pages::run::{Picture, figures, page, replay_command, table};
-pub use crate::pages::table::Table;
-
-/// Contents of a report on many runs.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct CampaignReport {
-    pub title: String,
-    /// Conclusions, one paragraph each. The first is highlighted.
-    pub words: Vec<String>,
-    /// Command that repeats the campaign; may be empty.
-    pub replay: String,
-    /// Charts, as (file name, SVG).
-    pub pictures: Vec<Picture>,
-    /// Narrow-screen versions of some charts, under the same file names.
-    pub narrow: Vec<Picture>,
-    /// Tables shown below the charts.
-    pub tables: Vec<Table>,
+/// The sheets of a chart.
+pub(crate) struct Figure {
+    pub wide: Vec<String>,
+    /// Their replacement on a phone.
+    pub narrow: Vec<String>,
 }
 
-/// With more tables than this, all tables are collapsed.
-const TABLES_OPEN: usize = 6;
+impl Figure {
+    /// The sheets of a chart that the page shows at first. The reader can open the others.
+    const SHEETS_OPEN: usize = 2;
 
-/// Renders the report as HTML with inline charts.
-#[must_use]
-pub fn campaign_page(study: &CampaignReport) -> String {
-    let tables = html! {
-        @for data in &study.tables {
-            @let head: Vec<&str> = data.head.iter().map(String::as_str).collect();
-            (table(&data.title, &head, &data.rows, &data.numbers))
+    fn html(&self) -> Html {
+        let (open, folded) = self.wide.split_at(self.wide.len().min(Figure::SHEETS_OPEN));
+        html! {
+            (figure(open, &self.narrow))
+            @if !folded.is_empty() { details.wide { summary { "More of this chart" } (figure(folded, &[])) } }
         }
-    };
+    }
+}
+
+/// Renders the report. `more` follows the charts.
+pub(crate) fn study_page(title: &str, answer: &Answer, charts: &[Figure], more: Html) -> String {
+    let placed = usize::from(answer.evidence.contains(&Evidence::Chart));
     let body = html! {
-        h1 { (study.title) }
-        @if let Some(answer) = study.words.first() { p class="verdict" { (answer) } }
-        (figures(study.pictures.iter().take(1), &study.narrow))
-        @for paragraph in study.words.iter().skip(1) { p { (paragraph) } }
-        (replay_command(&study.replay))
-        (figures(study.pictures.iter().skip(1), &study.narrow))
-        @if study.tables.len() > TABLES_OPEN {
-            details { summary { "All " (study.tables.len()) " tables" } (tables) }
-        } @else {
-            (tables)
+        h1 { (title) }
+        @if let Some((first, others)) = answer.lines.split_first() {
+            p class={ "verdict " (answer.verdict.unwrap_or_default()) } { (first) }
+            @for line in others { p.text { (line) } }
         }
+        @for caveat in &answer.caveats { p { "Caveat: " (caveat) } }
+        @for part in &answer.evidence {
+            @match part {
+                Evidence::Text(text) => p.text { (text) },
+                Evidence::Command(command) => p.command { code { (command) } },
+                Evidence::Table(cells) => (table_html(cells)),
+                Evidence::Chart => { @if let Some(chart) = charts.first() { (chart.html()) } }
+            }
+        }
+        (replay_command(&answer.replay))
+        @for (purpose, text) in &answer.next { p.aside { (purpose) ": " code { (text) } } }
+        @for chart in charts.iter().skip(placed) { (chart.html()) }
+        (more)
     };
-    page(&study.title, body)
+    page(title, body)
 }
 
-/// Writes a campaign's `report.html` and charts. Creates `folder` if needed. Returns the paths, `report.html` first.
-///
-/// # Errors
-/// Fails if a file cannot be written. Each file is written atomically.
-pub fn write_campaign(study: &CampaignReport, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
-    make_folder(folder)?;
-    let mut paths = vec![write_file(folder, PAGE, &campaign_page(study))?];
-    for (name, svg) in &study.pictures {
-        paths.push(write_file(folder, name, svg)?);
-    }
-    Ok(paths)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{CampaignReport, Table, campaign_page};
-
-    #[test]
-    fn a_page_holds_its_words_pictures_and_tables_and_nothing_foreign() {
-        let study = CampaignReport {
-            title: "a < b".into(),
-            words: vec!["choose a".into()],
-            replay: "squall compare".into(),
-            pictures: vec![("effect.svg".into(), "<svg></svg>".into())],
-            narrow: Vec::new(),
-            tables: vec![Table {
-                title: "Numbers".into(),
-                head: vec!["policy".into(), "mean".into()],
-                rows: vec![vec!["a".into(), "1".into()]],
-                numbers: vec![1],
-            }],
-        };
-        let page = campaign_page(&study);
-        for part in ["<h1>a &lt; b</h1>", "choose a", "<svg></svg>", "<td class=\"n\">1</td>"] {
-            assert!(page.contains(part), "{part}");
+/// Renders tables that the reader can open.
+pub(crate) fn folded(title: &str, tables: &[Table]) -> Html {
+    html! {
+        @if tables.iter().any(|cells| !cells.rows.is_empty()) {
+            details { summary { (title) } @for cells in tables { (table_html(cells)) } }
         }
-        assert!(!page.contains("http") && !page.contains("<script"));
     }
+}
+
+fn table_html(cells: &Table) -> Html {
+    let head: Vec<&str> = cells.head.iter().map(String::as_str).collect();
+    table(&cells.title, &head, &cells.rows, &cells.numbers)
 }

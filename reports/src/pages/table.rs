@@ -1,6 +1,6 @@
 //! A table of text cells for campaign reports.
 
-/// A titled table in a campaign report.
+/// A table in a campaign report. It may lack a title and column names.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Table {
     pub title: String,

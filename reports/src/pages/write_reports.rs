@@ -10,6 +10,7 @@ use crate::charts::{RUN_PLOTS, WITNESS_PLOTS};
 use crate::data::Run;
 use crate::data::violation_context::ViolationContext;
 use crate::draw::paint::to_dark_theme;
+use crate::draw::style::Layout;
 use crate::pages::folder::{PAGE, ReportError, make_folder, remove_stale, write_file};
 use crate::pages::player::Player;
 use crate::pages::run::{Picture, page_with_player, run_page};
@@ -23,7 +24,7 @@ use crate::pages::write_studies::is_study_chart;
 pub fn write_slides(run: &Run<'_>, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
     make_folder(folder)?;
     let mut paths = Vec::new();
-    for (name, svg) in run_pictures(&Run { is_slide: true, ..*run }) {
+    for (name, svg) in run_pictures(&Run { layout: Layout::Slide, ..*run }) {
         paths.push(write_file(folder, &name, &svg)?);
         paths.push(write_file(folder, &name.replace(".svg", "-dark.svg"), &to_dark_theme(&svg))?);
     }

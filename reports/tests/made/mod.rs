@@ -214,7 +214,6 @@ pub fn explorations() -> Vec<(&'static str, Distributions)> {
         failures: failures.to_vec(),
         undecided: Vec::new(),
         metrics,
-        replay: "squall explore raft/local-reads --seeds 400".into(),
         curves: Vec::new(),
     };
     let mut clean = full.clone();

@@ -1,13 +1,9 @@
-//! Selects the sentences with which the text and the page of a comparison begin.
+//! Selects the sentences with which a comparison begins.
 
 use studies::compare::judged::Judged;
 use studies::compare::study::Findings;
 
 use super::phase_table;
-
-/// The remark of a comparison without bad days.
-pub(super) const NO_BAD_DAYS: &str =
-    "No bad days were tried; add --bad-days for crashes, hangs, slow nodes and surges";
 
 /// Returns the sentences that answer the comparison.
 pub(super) fn answer(findings: &Findings) -> Vec<String> {
@@ -36,18 +32,4 @@ pub(super) fn answer(findings: &Findings) -> Vec<String> {
     }
     sentences.extend(findings.review.as_written(&findings.checks.sentences("candidates")));
     findings.review.unknown().into_iter().chain(sentences).collect()
-}
-
-/// Returns the sentences of the page, the answer first.
-#[cfg(feature = "reports")]
-pub fn page_conclusions(findings: &Findings) -> Vec<String> {
-    let Judged { plan, found, .. } = findings.review.usual();
-    let answer = answer(findings);
-    let mut others = findings.review.conclusions();
-    if plan.metrics.is_empty() && phase_table::table(found).is_some() {
-        others = found.warnings();
-    }
-    others.retain(|sentence| !answer.contains(sentence));
-    others.extend((!findings.review.has_bad_days()).then(|| NO_BAD_DAYS.into()));
-    answer.into_iter().chain(findings.doubt().map(|doubt| format!("Caveat: {doubt}"))).chain(others).collect()
 }

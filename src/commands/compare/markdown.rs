@@ -8,7 +8,6 @@ use studies::compare::all_days::review::{Review, regression};
 use studies::compare::study::Findings;
 use studies::looks::Decision;
 
-use super::answer::NO_BAD_DAYS;
 use super::day_table;
 
 /// Most caveats on the page.
@@ -168,7 +167,7 @@ fn all_caveats(review: &Review) -> Vec<String> {
     let more = all.len().saturating_sub(CAVEATS_MAX) as u64;
     all.truncate(CAVEATS_MAX);
     all.extend((more > 0).then(|| format!("{}, with --json", counted(more, "more caveat"))));
-    all.extend((!review.has_bad_days()).then(|| NO_BAD_DAYS.into()));
+    all.extend((!review.has_bad_days()).then(|| "No bad days were tried; add --bad-days for crashes, hangs, slow nodes and surges".into()));
     all.push(
         "These are simulated results. They hold as far as the scenario agrees with the real system".into(),
     );

@@ -1,7 +1,7 @@
 //! `squall compare`: runs candidates on the same seeds and reports which is better, by how much, and with what
 //! confidence.
 
-pub(crate) mod answer;
+mod answer;
 mod day_table;
 mod junit;
 mod markdown;
@@ -173,7 +173,7 @@ pub fn write_result(folder: &Folder, findings: &Findings, slides: bool) -> Resul
     folder.write("compare.json", format!("{:#}\n", to_json(&findings.document())).as_bytes())?;
     let asked: Vec<String> = plan.all_metrics().into_iter().map(|metric| metric.name).collect();
     tables::write_candidates(folder.path(), &plan.candidates, &asked, runs);
-    charts::write_comparison(findings, folder.path(), slides)
+    charts::write_comparison(findings, &summary::for_page(findings), folder.path(), slides)
 }
 
 /// Prints a comparison. `out` is the folder that has its files.

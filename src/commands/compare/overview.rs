@@ -6,6 +6,7 @@ use sim_core::types::number::{counted, rounded_to};
 use studies::compare::study::importance::{Named, most_important, partition};
 use studies::compare::{Comparison, MetricComparison, Plan};
 
+use crate::terminal::block::Block;
 use crate::terminal::table::Column::{Left, Right};
 use crate::terminal::table::Table;
 
@@ -17,16 +18,16 @@ const METRICS_MAX: (usize, usize) = (10, 4);
 const WARNINGS_MAX: usize = 4;
 
 /// Formats the means of the most important metrics that differ, the warnings, and the option that shows more.
-pub(super) fn overview(plan: &Plan, result: &Comparison, answer: &[String]) -> String {
+pub(super) fn overview(plan: &Plan, result: &Comparison, answer: &[String]) -> Block {
     let main = MainMetrics::of(&plan.candidates[result.baseline].loaded);
     let has_columns = result.labels.len() <= CANDIDATE_COLUMNS_MAX;
     let (differing, alike) = partition(result);
     let shown = most_important(&differing, &main, if has_columns { METRICS_MAX.0 } else { METRICS_MAX.1 });
-    let mut lines = Vec::new();
+    let (mut table, mut lines) = (Block::default(), Vec::new());
     if !shown.is_empty() {
-        let table = if has_columns { by_metric(result, &shown) } else { by_candidate(result, &shown) };
+        table = if has_columns { by_metric(result, &shown) } else { by_candidate(result, &shown) };
         let seeds = counted(result.seeds.len() as u64, "seed");
-        lines.push(format!("{table}  means of {seeds}; * differs significantly from the baseline"));
+        lines.push(format!("  means of {seeds}; * differs significantly from the baseline"));
     }
     let warnings = result.warnings();
     lines.extend((!warnings.is_empty()).then(String::new));
@@ -40,7 +41,7 @@ pub(super) fn overview(plan: &Plan, result: &Comparison, answer: &[String]) -> S
     lines.extend(result.few_seeds_note().filter(|note| !answer.contains(note)));
     lines.push(omitted(differing.len() - shown.len(), &alike, &main));
     lines.push(format!("For all {}: --all, or --json", counted(result.metrics.len() as u64, "metric")));
-    lines.join("\n")
+    table + lines.join("\n")
 }
 
 /// Returns the error to which a mean is rounded: its own, or the smaller one of the differences between candidates.
@@ -50,9 +51,9 @@ pub(super) fn error(metric: &MetricComparison, candidate: usize) -> f64 {
     if of_differences > 0.0 { own.min(of_differences) } else { own }
 }
 
-/// Formats a mean and its mark of significance. A no-break space replaces a missing mark, to keep the digits aligned.
+/// Formats a mean and its mark of significance. A space replaces a missing mark, to keep the digits aligned.
 fn cell(metric: &MetricComparison, candidate: usize) -> String {
-    let mark = if metric.is_different(candidate) { '*' } else { '\u{a0}' };
+    let mark = if metric.is_different(candidate) { '*' } else { ' ' };
     format!("{}{mark}", rounded_to(metric.candidates[candidate].mean, error(metric, candidate)))
 }
 
@@ -62,13 +63,13 @@ fn label(result: &Comparison, candidate: usize) -> String {
 }
 
 /// Formats a numbered list of the candidates, and a table with a row for each metric.
-fn by_metric(result: &Comparison, shown: &[Named<'_>]) -> String {
+fn by_metric(result: &Comparison, shown: &[Named<'_>]) -> Block {
     let candidates = 0..result.labels.len();
     let mut legend = Table::new(2, &[Left(0)]);
     candidates.clone().for_each(|c| legend.row([format!("#{}", c + 1), label(result, c)]));
     let mut table = Table::new(2, &[Left(0), Left(0), Right(10)]);
-    let numbers = candidates.clone().map(|c| format!("#{}\u{a0}", c + 1));
-    table.row(["metric".to_string(), "better".to_string()].into_iter().chain(numbers));
+    let numbers = candidates.clone().map(|c| format!("#{} ", c + 1));
+    table.head(["metric".to_string(), "better".to_string()].into_iter().chain(numbers));
     for (name, metric) in shown {
         let better = match metric.better {
             Better::Less => "less",
@@ -78,19 +79,19 @@ fn by_metric(result: &Comparison, shown: &[Named<'_>]) -> String {
         let means = candidates.clone().map(|c| cell(metric, c));
         table.row([(*name).to_string(), better.to_string()].into_iter().chain(means));
     }
-    format!("{}\n{}", legend.render(), table.render().replace('\u{a0}', " "))
+    Block::from(legend) + "\n".to_string() + table
 }
 
 /// Formats a table with a row for each candidate.
-fn by_candidate(result: &Comparison, shown: &[Named<'_>]) -> String {
+fn by_candidate(result: &Comparison, shown: &[Named<'_>]) -> Block {
     let mut table = Table::new(2, &[Left(0), Right(10)]);
-    let names = shown.iter().map(|(name, _)| format!("{name}\u{a0}"));
-    table.row(std::iter::once("candidate".to_string()).chain(names));
+    let names = shown.iter().map(|(name, _)| format!("{name} "));
+    table.head(std::iter::once("candidate".to_string()).chain(names));
     for candidate in 0..result.labels.len() {
         let means = shown.iter().map(|(_, metric)| cell(metric, candidate));
         table.row(std::iter::once(label(result, candidate)).chain(means));
     }
-    table.render().replace('\u{a0}', " ")
+    table.into()
 }
 
 /// Counts the metrics that the table omits, and names the main ones among those that do not differ.

@@ -98,10 +98,10 @@ pub fn trade_off(table: &PhaseTable) -> String {
     format!("{}: {}.", if faulty { "During the fault" } else { "Without a fault" }, systems.join("; "))
 }
 
-/// Formats the table as text, with a line for each measure and system. Systems that all agree share a line.
-pub fn format_table(table: &PhaseTable) -> String {
+/// Formats the table, with a line for each measure and system. Systems that all agree share a line.
+pub fn format_table(table: &PhaseTable) -> Table {
     let mut lines = Table::new(2, &[Left(0), Left(0), Right(12)]);
-    lines.row(["", ""].into_iter().chain(table.phases.iter().map(String::as_str)));
+    lines.head(["", ""].into_iter().chain(table.phases.iter().map(String::as_str)));
     for measure in &table.measures {
         let is_common = measure.values.windows(2).all(|pair| pair[0] == pair[1]);
         let systems = if is_common { &vec!["all".to_string()] } else { &table.systems };
@@ -113,5 +113,5 @@ pub fn format_table(table: &PhaseTable) -> String {
             lines.row([heading, system.clone()].into_iter().chain(cells));
         }
     }
-    lines.render()
+    lines
 }

@@ -1,6 +1,7 @@
-//! Formats a comparison for the terminal.
+//! Formats a comparison for the terminal and for its page.
 
 use checks::metric::is_latency;
+use reports::data::answer::Answer;
 use reports::data::estimate::Estimate;
 use scenarios::format::escape::quoted;
 use scenarios::runner::replay::command;
@@ -16,14 +17,26 @@ use studies::options::metric::direction_name;
 
 use super::answer::answer;
 use super::{day_table, overview, phase_table};
+use crate::terminal::block::Block;
 use crate::terminal::phrases::quantile;
 use crate::terminal::plot::plot;
 use crate::terminal::screen::Screen;
 use crate::terminal::table::Column::{Left, Right};
 use crate::terminal::table::Table;
 
-/// Formats a comparison: in detail with selected metrics or `all`, and otherwise as a summary.
 pub(super) fn summary(findings: &Findings, has_files: bool, all: bool) -> String {
+    // Scripts read the recommendation for all days from the last line.
+    screen(findings, has_files, all).to_string() + &bad_days(&findings.review).render()
+}
+
+pub(super) fn for_page(findings: &Findings) -> Answer {
+    let mut screen = screen(findings, true, false);
+    screen.evidence.push(bad_days(&findings.review));
+    screen.for_page(findings.review.usual().found.command.clone())
+}
+
+/// Formats the usual day: in detail with selected metrics or `all`, and otherwise as a summary.
+fn screen(findings: &Findings, has_files: bool, all: bool) -> Screen {
     let review = &findings.review;
     let Judged { plan, found: result, runs, reservations, .. } = review.usual();
     let is_brief = !all && plan.metrics.is_empty();
@@ -40,25 +53,27 @@ pub(super) fn summary(findings: &Findings, has_files: bool, all: bool) -> String
     }
     let curve = findings.curves.all.first().filter(|curve| curve.levels.len() > 2);
     // A flat line of a metric that nobody has asked for is not worth its space.
-    screen.evidence.extend(curve.filter(|curve| !is_brief || trend::has_effect(curve, runs)).map(plot));
+    screen
+        .evidence
+        .extend(curve.filter(|curve| !is_brief || trend::has_effect(curve, runs)).map(plot).map(Block::plot));
     let seeds = format!(
         "  {}, each run with all {} candidates",
         counted(result.seeds.len() as u64, "seed"),
         result.labels.len()
     );
     if !is_brief {
-        let tables: Vec<String> =
-            result.metrics.iter().map(|(name, metric)| details(review.usual(), name, metric)).collect();
+        let tables = result.metrics.iter().map(|(name, metric)| details(review.usual(), name, metric));
+        let tables = tables.reduce(|all, next| all + "\n".to_string() + next).unwrap_or_default();
         let others = result.conclusions.iter().filter(|sentence| !screen.answer.contains(sentence));
         let others: Vec<String> = others.cloned().chain(findings.checks.bound("candidate")).collect();
-        screen.evidence.extend([tables.join("\n") + &seeds, failures(findings), others.join("\n")]);
+        screen.evidence.extend([tables + seeds, failures(findings), others.join("\n").into()]);
     } else if is_about_failure {
         let bound = findings.checks.bound("candidate").map(|bound| format!("with other seeds, {bound}"));
-        screen.evidence.extend([failures(findings), bound.unwrap_or_default()]);
+        screen.evidence.extend([failures(findings), bound.unwrap_or_default().into()]);
     } else {
         screen.caveats.extend(reservations.sentences(result));
         match phase_table::table(result).filter(|_| findings.curves.all.is_empty()) {
-            Some(table) => screen.evidence.push(phase_table::format_table(&table) + &seeds),
+            Some(table) => screen.evidence.push(Block::from(phase_table::format_table(&table)) + seeds),
             None => screen.evidence.push(overview::overview(plan, result, &screen.answer)),
         }
         let example = match findings.metrics.is_empty() {
@@ -68,8 +83,7 @@ pub(super) fn summary(findings: &Findings, has_files: bool, all: bool) -> String
         screen.suggest("to choose", format!("add --metric {example}"));
     }
     suggest(findings, has_files, &mut screen);
-    // Scripts read the recommendation for all days from the last line.
-    screen.to_string() + &if review.has_bad_days() { bad_days(review) } else { String::new() }
+    screen
 }
 
 fn suggest(findings: &Findings, has_files: bool, screen: &mut Screen) {
@@ -92,21 +106,21 @@ fn suggest(findings: &Findings, has_files: bool, screen: &mut Screen) {
 }
 
 /// Formats each candidate's failure rates, if a check fails.
-fn failures(findings: &Findings) -> String {
+fn failures(findings: &Findings) -> Block {
     let columns = findings.checks.columns(&findings.metrics);
     if columns.is_empty() {
-        return String::new();
+        return Block::default();
     }
     let mut table = Table::new(2, &[Left(0), Right(0)]);
-    table.row(["candidate"].into_iter().chain(columns.iter().map(|(head, _)| head.as_str())));
+    table.head(["candidate"].into_iter().chain(columns.iter().map(|(head, _)| head.as_str())));
     for (index, label) in findings.review.usual().found.labels.iter().enumerate() {
         table.row([label].into_iter().chain(columns.iter().map(|(_, cells)| &cells[index])));
     }
-    table.render()
+    table.into()
 }
 
 /// Formats the table of one metric.
-fn details(day: &Judged, name: &str, metric: &MetricComparison) -> String {
+fn details(day: &Judged, name: &str, metric: &MetricComparison) -> Block {
     let result = &day.found;
     let error_rates: Vec<f64> = (0..result.labels.len()).map(|c| day.error_rate(c).unwrap_or(0.0)).collect();
     let better = match direction_name(metric.better) {
@@ -142,29 +156,31 @@ fn details(day: &Judged, name: &str, metric: &MetricComparison) -> String {
         cells.extend([("difference from baseline", difference), ("seeds with less / more", seeds)]);
         cells.extend(shows_failures.then(|| ("failed", percent_trimmed(error_rates[c], 3))));
         if c == 0 {
-            table.row(cells.iter().map(|(head, _)| head));
+            table.head(cells.iter().map(|(head, _)| head));
         }
         table.row(cells.iter().map(|(_, cell)| cell));
     }
-    format!("{name}{better}\n{}", table.render())
+    Block::from(format!("{name}{better}\n")) + table
 }
 
 /// Formats the table of all days, and their conclusions.
-fn bad_days(review: &Review) -> String {
+fn bad_days(review: &Review) -> Block {
+    if !review.has_bad_days() {
+        return Block::default();
+    }
     let labels = &review.usual().found.labels;
     let mut legend = Table::new(2, &[Left(0)]);
     labels.iter().enumerate().for_each(|(c, label)| legend.row([format!("#{}", c + 1), label.clone()]));
     let mut table = Table::new(2, &[Left(0), Left(0), Right(10)]);
-    day_table::table(review, (1..=labels.len()).map(|c| format!("#{c}")))
-        .into_iter()
-        .for_each(|row| table.row(row));
+    let mut rows = day_table::table(review, (1..=labels.len()).map(|c| format!("#{c}"))).into_iter();
+    table.head(rows.next().unwrap_or_default());
+    rows.for_each(|row| table.row(row));
     let confirmed = review.days.iter().filter(|day| day.is_bad_day() && !day.is_incomplete());
     let seeds = confirmed.map(|day| day.found.seeds.len()).min().unwrap_or(0);
     let tried = review.coverage.as_ref().map_or(0, |coverage| coverage.tried.len());
     let sentences: String = review.of_bad_days().iter().map(|sentence| format!("{sentence}\n")).collect();
-    format!(
-        "\nBad days: {tried} screened with {SEEDS_TO_SCREEN} seeds each, and these confirmed with at least {seeds} others\n{}\n{}\n{sentences}",
-        legend.render(),
-        table.render()
-    )
+    let heading = format!(
+        "\nBad days: {tried} screened with {SEEDS_TO_SCREEN} seeds each, and these confirmed with at least {seeds} others\n"
+    );
+    Block::from(heading) + legend + "\n".to_string() + table + format!("\n{sentences}")
 }

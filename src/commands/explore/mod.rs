@@ -7,6 +7,7 @@ use std::process::ExitCode;
 
 use bugs::hunt::is_hunted;
 use clap::{Args, ValueHint};
+use reports::data::answer::Answer;
 use scenarios::campaigns::folder::Folder;
 use scenarios::campaigns::log::RUNS;
 use scenarios::campaigns::seeds::{SeedShard, Seeds};
@@ -23,6 +24,7 @@ use crate::out_dir::{charts, tables};
 use crate::shards::Manifest;
 use crate::terminal;
 use crate::terminal::progress::ProgressMeter;
+use crate::terminal::screen::Screen;
 use text::summary;
 
 /// Options of `explore`.
@@ -103,7 +105,17 @@ pub fn exit_code(result: &Exploration) -> ExitCode {
 pub fn write_result(folder: &Folder, loaded: &ValidScenario, result: &Exploration) -> Result<(), CliError> {
     folder.write("explore.json", format!("{:#}\n", result.to_json()).as_bytes())?;
     tables::write_exploration(folder.path(), result);
-    charts::write_exploration(loaded, result, folder.path())
+    let bounds = result.runs.first().zip(result.runs.last());
+    let seeds = bounds
+        .map_or_else(String::new, |(first, last)| format!(" --seeds {}..{}", first.seed, last.seed + 1));
+    let answer = screen(loaded, result, false)
+        .for_page(command("explore", &loaded.name, &loaded.overrides, None) + &seeds);
+    charts::write_exploration(
+        loaded,
+        result,
+        &Answer { verdict: Some(result.verdict()), ..answer },
+        folder.path(),
+    )
 }
 
 /// Prints an exploration as text or JSON.
@@ -116,7 +128,17 @@ pub fn print(
     if detail == Detail::Json {
         return terminal::print_json(&result.to_json());
     }
-    let mut screen = summary(loaded, result, detail == Detail::All);
+    let mut screen = screen(loaded, result, detail == Detail::All);
+    if detail == Detail::Screen {
+        screen.suggest("details", "add --all for every metric, or --out DIR for charts");
+    }
+    let written = out.map_or(String::new(), |dir| format!("Written: {}\n", dir.display()));
+    terminal::print(&(screen.to_string() + &written))
+}
+
+/// Returns the summary, and the command that looks deeper.
+fn screen(loaded: &ValidScenario, result: &Exploration, all: bool) -> Screen {
+    let mut screen = summary(loaded, result, all);
     match result.runs.iter().find(|run| run.is_failure()) {
         Some(run) => screen.suggest_run("why it fails", "diagnose", loaded, run.seed),
         None if loaded.scenario.checks.iter().any(is_hunted) => {
@@ -124,9 +146,5 @@ pub fn print(
         }
         None => {}
     }
-    if detail == Detail::Screen {
-        screen.suggest("details", "add --all for every metric, or --out DIR for charts");
-    }
-    let written = out.map_or(String::new(), |dir| format!("Written: {}\n", dir.display()));
-    terminal::print(&(screen.to_string() + &written))
+    screen
 }

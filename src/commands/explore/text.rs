@@ -1,4 +1,4 @@
-//! Formats an exploration for the terminal.
+//! Formats an exploration for the terminal and for its page.
 
 use std::collections::BTreeSet;
 
@@ -15,6 +15,7 @@ use scenarios::runner::replay::command;
 use scenarios::runner::verdicts::doubts::FAULTS;
 use sim_core::types::number::{counted, mean_with_interval};
 
+use crate::terminal::block::Block;
 use crate::terminal::phrases;
 use crate::terminal::screen::Screen;
 use crate::terminal::summary::metrics::shows_zero;
@@ -85,10 +86,10 @@ pub fn verdicts(loaded: &ValidScenario, result: &Exploration, all: bool) -> Scre
     answer.extend(result.unexpected.iter().map(|reason| format!("  {reason}")));
     answer.extend(result.stopped.then(|| "stopped early: the results cover only the finished runs".into()));
     let evidence = failures(loaded, result, all)
-        + &hidden(result)
-        + &at_limits(result)
-        + &result.undecided(&loaded.scenario).iter().map(|line| format!("  {line}\n")).collect::<String>()
-        + &result.properties.summary();
+        + hidden(result)
+        + at_limits(result)
+        + result.undecided(&loaded.scenario).iter().map(|line| format!("  {line}\n")).collect::<String>()
+        + result.properties.summary();
     let caveats = result.caveat_sentences(&loaded.scenario);
     let mut screen = Screen { answer, evidence: vec![evidence], caveats, next: Vec::new() };
     if let Some(seed) = loaded.seed.filter(|seed| result.runs.iter().all(|run| run.seed != *seed)) {
@@ -114,7 +115,7 @@ fn failure_rates(result: &Exploration) -> Vec<String> {
     result.shares.keys().map(rate).collect()
 }
 
-fn failures(loaded: &ValidScenario, result: &Exploration, all: bool) -> String {
+fn failures(loaded: &ValidScenario, result: &Exploration, all: bool) -> Block {
     let listed = failures_to_list(result, all);
     let lines = |run: &&SeedRun| {
         let reasons = match &run.result {
@@ -125,19 +126,22 @@ fn failures(loaded: &ValidScenario, result: &Exploration, all: bool) -> String {
             }
         };
         let again = command("run", &loaded.name, &loaded.overrides, run.seed);
-        format!("  seed {}: {}\n    {again}\n", run.seed, reasons.join("; "))
+        Block::from(format!("  seed {}: {}\n", run.seed, reasons.join("; "))) + Block::command(again)
     };
     let more = result.failed() - listed.len() as u64;
-    let more = (more > 0).then(|| format!("  … and {more} more; use --json for the full list\n"));
+    let more = (more > 0).then(|| format!("  … and {more} more; use --json for the full list\n").into());
     listed.iter().map(lines).chain(more).collect()
 }
 
 /// Formats the first run of each failure that an earlier one has hidden.
-fn hidden(result: &Exploration) -> String {
+fn hidden(result: &Exploration) -> Block {
     let mut known = BTreeSet::new();
     let first = result.hidden.iter().filter(|failure| known.insert(&failure.id));
     first
-        .map(|own| format!("  seed {}, later: {}: {}\n    {}\n", own.seed, own.check, own.detail, own.replay))
+        .map(|own| {
+            Block::from(format!("  seed {}, later: {}: {}\n", own.seed, own.check, own.detail))
+                + Block::command(own.replay.clone())
+        })
         .collect()
 }
 
@@ -149,7 +153,7 @@ pub fn summary(loaded: &ValidScenario, result: &Exploration, all: bool) -> Scree
         screen.evidence.push(table(loaded, result, all));
     } else {
         // The failing seeds come last, beside the commands that explain them.
-        let failures = [screen.answer, screen.evidence].concat().join("\n");
+        let failures = Block::from(screen.answer.join("\n") + "\n") + Block::from_iter(screen.evidence);
         screen.answer = rates;
         screen.evidence = vec![table(loaded, result, all), failures];
     }
@@ -158,7 +162,7 @@ pub fn summary(loaded: &ValidScenario, result: &Exploration, all: bool) -> Scree
     if all && !marks.is_empty() {
         let (behaviours, chance) = result.behaviours();
         let behaviours = phrases::behaviours(behaviours, chance, result.runs.len() as u64, "seed");
-        screen.evidence.push(format!("marks  {}\n{behaviours}", marks.join(", ")));
+        screen.evidence.push(format!("marks  {}\n{behaviours}", marks.join(", ")).into());
     }
     screen
 }
@@ -177,7 +181,7 @@ fn at_limits(result: &Exploration) -> String {
 }
 
 /// Formats the table of metric distributions, omitting per-client metrics and metrics that are always zero.
-fn table(loaded: &ValidScenario, result: &Exploration, all: bool) -> String {
+fn table(loaded: &ValidScenario, result: &Exploration, all: bool) -> Block {
     let main = MainMetrics::of(loaded);
     let (zero, other): (Vec<_>, Vec<_>) = result.metrics.iter().partition(|(name, s)| {
         s.min == 0.0
@@ -193,10 +197,10 @@ fn table(loaded: &ValidScenario, result: &Exploration, all: bool) -> String {
         note = format!("  ({} of {})", shown.len(), counted(result.metrics.len() as u64, "metric"));
     }
     if shown.is_empty() {
-        return String::new();
+        return Block::default();
     }
     let mut table = Table::new(0, &[Left(0), Right(8)]);
-    table.row(["metric", "mean ± 95%", "min", "p50", "p90", "p99", "max"]);
+    table.head(["metric", "mean ± 95%", "min", "p50", "p90", "p99", "max"]);
     let mut bounds = String::new();
     for (name, own) in shown {
         if let Some(runs) = result.unbounded.get(name) {
@@ -206,5 +210,5 @@ fn table(loaded: &ValidScenario, result: &Exploration, all: bool) -> String {
             [own.min, own.p50, own.p90, own.p99, own.max].map(|value| phrases::quantile(value, own.ci95));
         table.row([name, &mean_with_interval(own.mean, own.ci95, own.runs)].into_iter().chain(&quantiles));
     }
-    table.render() + &bounds + &note
+    Block::from(table) + (bounds + &note)
 }

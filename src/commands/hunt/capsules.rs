@@ -1,5 +1,5 @@
 //! Writes each of a hunt's failures to the `--out` folder as a capsule (a file that reproduces the run), without
-//! overwriting the files of other hunts.
+//! overwriting the files of other hunts, and then the report.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -7,7 +7,9 @@ use std::path::Path;
 use bugs::hunt::Bug;
 use scenarios::runner::panics;
 
+use super::output::Report;
 use crate::cli::error::CliError;
+use crate::out_dir::charts;
 
 /// A hunt's `--out` folder and the capsule file of each failure.
 pub struct HuntOutput<'a> {
@@ -43,6 +45,13 @@ impl<'a> HuntOutput<'a> {
             }
         }
         Ok(())
+    }
+
+    /// Writes the report, whose commands name the capsules as they are called in the folder.
+    pub fn write_page(&self, report: &Report<'_>, replay: String) -> Result<(), CliError> {
+        let answer = Report { files: &self.files, all: false, ..*report }.for_page(replay);
+        let failures = Vec::from_iter(report.found.bugs.iter().zip(self.files.iter().map(String::as_str)));
+        charts::write_hunt(report.name, &answer, &failures, self.dir)
     }
 
     /// Returns the paths of the capsule files.

@@ -26,9 +26,9 @@ use sim_core::types::number::counted;
 use sim_core::{Fingerprint, SimDuration};
 
 use crate::cli::arguments::{Detail, ScenarioArgs};
-use crate::cli::determinism_guard;
 use crate::cli::error::{CliError, cli_error, file_error};
 use crate::cli::signals::{self, on_ctrl_c};
+use crate::cli::{campaign, determinism_guard};
 use crate::findings::recheck_note;
 use crate::out_dir::folder::{self, Contents};
 use crate::out_dir::{deferred_errors, tables};
@@ -80,7 +80,7 @@ pub struct HuntArgs {
     #[arg(long)]
     pub first: bool,
     /// Write the shortest run of each failure to DIR, as capsules that every command accepts as scenarios,
-    /// and a row for every run to DIR/runs.csv
+    /// a row for every run to DIR/runs.csv, and their pictures to DIR/report.html
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub out: Option<PathBuf>,
     /// Run shard I of N, counted from 0, as a separate hunt with its own seeds; `squall merge` combines the shards.
@@ -103,8 +103,8 @@ impl HuntArgs {
         self.runs.unwrap_or(10_000)
     }
 
-    /// Returns the command that makes the same runs, and writes their failures.
-    fn command_to_keep(&self, loaded: &ValidScenario, found: &Hunt) -> String {
+    /// Returns the command that makes the same runs.
+    fn command_to_repeat(&self, loaded: &ValidScenario, found: &Hunt) -> String {
         // The seed of a capsule need not be 1.
         let seed = Some(found.seed).filter(|seed| *seed != 1 || loaded.seed.is_some());
         let mut words = vec![command("hunt", &self.scenario.scenario, &self.scenario.overrides.set, seed)];
@@ -114,7 +114,7 @@ impl HuntArgs {
         });
         words.extend(self.by.map(|StrategyArg(strategy)| format!("--by {}", strategy.name_and_help().0)));
         words.extend(self.keep_settings.then(|| "--keep-settings".into()));
-        words.join(" ") + " --out found"
+        words.join(" ")
     }
 
     fn options(&self, seed: u64) -> HuntOptions {
@@ -187,7 +187,6 @@ pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
         let names = save_regressions(regressions, &loaded, &found, failing);
         RegressionFile { path: regressions.path().display().to_string(), names, failing: failing.len() }
     });
-    findings.write_table(&loaded, &found);
     let is_whole = match extent {
         SearchScope::Sample => found.runs >= args.runs() || found.broken.is_some(),
         SearchScope::Near { is_complete, .. } => is_complete || !budget.is_late(),
@@ -196,18 +195,24 @@ pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
     let is_interrupted = stop.load(Ordering::Relaxed);
     let stopped = if is_interrupted { Some(Stop::Signal) } else { (!is_finished).then_some(Stop::Time) };
     let (name, files) = (&args.scenario.scenario, &findings.files());
-    let report =
-        Report { name, loaded: &loaded, found: &found, files, extent, stopped, kept: &review, all: args.all };
-    print(args, seed, &report, beside)?;
+    let report = Report {
+        name,
+        loaded: &loaded,
+        found: &found,
+        files,
+        extent: &extent,
+        stopped,
+        kept: &review,
+        regressions: beside.as_ref(),
+        all: args.all,
+    };
+    findings.write_report(&report, args.command_to_repeat(&loaded, &found));
+    print(args, seed, &report)?;
+    campaign::announce_report(findings.folder.as_ref().map(|folder| folder.dir));
     Ok(ExitCode::from(u8::from(report.verdict() != "pass")))
 }
 
-fn print(
-    args: &HuntArgs,
-    seed: u64,
-    report: &Report<'_>,
-    beside: Option<RegressionFile>,
-) -> Result<(), CliError> {
+fn print(args: &HuntArgs, seed: u64, report: &Report<'_>) -> Result<(), CliError> {
     let Report { loaded, found, .. } = report;
     let is_interrupted = matches!(report.stopped, Some(Stop::Signal));
     if args.json {
@@ -217,7 +222,8 @@ fn print(
             args.exhaustive.is_none() && found.runs > 0 && (args.time.is_some() || is_interrupted);
         let again = is_by_clock.then(|| format!("again: --seed {seed} --runs {}\n", found.runs));
         terminal::print(
-            &(report.summary(beside, &args.command_to_keep(loaded, found)) + &again.unwrap_or_default()),
+            &(report.summary(&(args.command_to_repeat(loaded, found) + " --out found"))
+                + &again.unwrap_or_default()),
         )?;
     }
     if is_interrupted {
@@ -263,8 +269,11 @@ impl<'a> Findings<'a> {
         self.folder.take_if(|folder| deferred_errors::defer(folder.save(bugs)).is_none());
     }
 
-    fn write_table(&self, loaded: &ValidScenario, found: &Hunt) {
-        self.folder.iter().for_each(|folder| tables::write_hunt(folder.dir, loaded, found));
+    /// Writes the table of the runs and the page.
+    fn write_report(&self, report: &Report<'_>, replay: String) {
+        let Some(folder) = &self.folder else { return };
+        tables::write_hunt(folder.dir, report.loaded, report.found);
+        deferred_errors::defer(folder.write_page(report, replay));
     }
 
     fn files(&self) -> Vec<String> {
@@ -354,21 +363,22 @@ pub fn print_merged(
 ) -> Result<(), CliError> {
     let mut findings = Findings::open(out);
     findings.write(&found.bugs);
-    findings.write_table(loaded, found);
     let report = Report {
         name: &loaded.name,
         loaded,
         found,
         files: &findings.files(),
-        extent: SearchScope::Sample,
+        extent: &SearchScope::Sample,
         stopped: None,
         kept: &Review::default(),
+        regressions: None,
         all: detail == Detail::All,
     };
+    findings.write_report(&report, campaign::canonical_command());
     if detail == Detail::Json {
         terminal::print_json(&report.document())
     } else {
-        terminal::print(&report.summary(None, "add --out DIR"))
+        terminal::print(&report.summary("add --out DIR"))
     }
 }
 

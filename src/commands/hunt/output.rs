@@ -1,4 +1,4 @@
-//! The result of `squall hunt`, as text and as JSON.
+//! The result of `squall hunt`, as text, for its page, and as JSON.
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -7,6 +7,7 @@ use bugs::hunt::{Bug, Cause, Changed, Hunt, Unjudged, is_hunted};
 use bugs::regressions::{Failing, Recheck, Review};
 use bugs::safety::judges;
 use indexmap::IndexSet;
+use reports::data::answer::Answer;
 use scenarios::format::build_id::program;
 use scenarios::format::escape::file_argument;
 use scenarios::format::schema::Scenario;
@@ -17,8 +18,12 @@ use serde_json::{Value, json};
 use sim_core::types::number::{counted, number};
 
 use crate::findings::recheck_note;
+use crate::out_dir::sharing;
+use crate::terminal::block::Block;
 use crate::terminal::phrases;
 use crate::terminal::screen::Screen;
+use crate::terminal::table::Column::{Left, Right};
+use crate::terminal::table::Table;
 
 /// Most added faults that the summary names for a failure.
 const FAULTS_SHOWN: usize = 3;
@@ -30,6 +35,7 @@ const WIDTH: usize = 116;
 const SETTINGS_SHOWN: usize = 3;
 
 /// A finished hunt.
+#[derive(Clone, Copy)]
 pub struct Report<'a> {
     /// The scenario's name or path, as given on the command line.
     pub name: &'a str,
@@ -37,11 +43,12 @@ pub struct Report<'a> {
     pub found: &'a Hunt,
     /// Path of each failure's capsule; empty without `--out`.
     pub files: &'a [String],
-    pub extent: SearchScope,
+    pub extent: &'a SearchScope,
     /// The cause of an early end.
     pub stopped: Option<Stop>,
     /// The results of the saved runs.
     pub kept: &'a Review,
+    pub regressions: Option<&'a RegressionFile>,
     /// Whether the text lists every change and caveat.
     pub all: bool,
 }
@@ -109,15 +116,38 @@ impl Report<'_> {
     }
 
     /// `keep` says how to write the failures that have no file.
-    pub fn summary(&self, regressions: Option<RegressionFile>, keep: &str) -> String {
-        let Report { name, found, files, .. } = self;
-        let failing = regressions.as_ref().map_or(0, |regressions| regressions.failing);
-        let mut screen = Screen::default();
-        let mut text = format!("{name}: {}\n", self.headline(failing));
+    pub fn summary(&self, keep: &str) -> String {
+        let Report { found, loaded, all, .. } = self;
+        let tried = (*all || found.bugs.is_empty()).then(|| found.tried.summary(&loaded.scenario, *all));
+        self.screen(keep, tried.unwrap_or_default().into(), found.broken.as_deref()).to_string()
+    }
+
+    /// Returns the same for a page, with the whole table of what was tried. `replay` repeats the hunt.
+    pub fn for_page(&self, replay: String) -> Answer {
+        let Hunt { tried, broken, .. } = self.found;
+        let (mut rows, mut table) = (tried.table().into_iter(), Table::new(0, &[Left(0), Right(0)]));
+        table.head(rows.next().unwrap_or_default());
+        rows.for_each(|row| table.row(row));
+        let tried = Block::from(table) + tried.gaps(&self.loaded.scenario, true);
+        // A diagnosis quotes logs.
+        let diagnosis = broken.as_deref().map(|text| sharing::omission().unwrap_or(text));
+        Answer { verdict: Some(self.verdict()), ..self.screen("", tried, diagnosis).for_page(replay) }
+    }
+
+    /// `diagnosis` says why the system does not run without faults.
+    fn screen(&self, keep: &str, tried: Block, diagnosis: Option<&str>) -> Screen {
+        let Report { name, found, files, regressions, .. } = self;
+        let headline = format!("{name}: {}", self.headline(regressions.map_or(0, |own| own.failing)));
+        let mut screen = Screen { answer: vec![headline], ..Screen::default() };
+        if let Some(diagnosis) = diagnosis {
+            let lines = Vec::from_iter(diagnosis.lines()).join("\n  ");
+            let text = "the system does not run even without faults, so this hunt has tested nothing";
+            screen.answer.push(format!("{}{text}:\n  {lines}", self.failures()));
+            return screen;
+        }
         let mut is_kept = true;
-        for (index, bug) in found.bugs.iter().enumerate() {
-            text.push_str(&self.failure(bug));
-            let kept = regressions.as_ref().and_then(|regressions| regressions.names.get(index)?.as_ref());
+        for index in 0..found.bugs.len() {
+            let kept = regressions.and_then(|regressions| regressions.names.get(index)?.as_ref());
             match files.get(index).or(kept) {
                 Some(file) => {
                     screen.suggest("smaller", format!("{} shrink {}", program(), file_argument(file)))
@@ -128,12 +158,33 @@ impl Report<'_> {
         if !is_kept {
             screen.suggest("keep it", keep);
         }
-        let new = regressions.as_ref().map_or(0, |regressions| regressions.names.iter().flatten().count());
+        screen.answer.push(self.failures() + &self.untested() + &found.properties.summary());
+        screen.caveats = if self.all {
+            found.caveats.sentences()
+        } else if !found.bugs.is_empty() {
+            found.caveats.clone().without_chaos().sentences()
+        } else {
+            found.caveats.clone().without_chaos().without_doubts(&self.loaded.scenario).sentences()
+        };
+        if found.runs > 0 {
+            screen.evidence =
+                vec![tried, (self.changed_settings() + &self.scope() + &self.coverage()).into()];
+            if !self.all {
+                screen.suggest("details", "add --all");
+            }
+        }
+        screen
+    }
+
+    /// Formats the new failures and the kept ones.
+    fn failures(&self) -> String {
+        let mut text: String = self.found.bugs.iter().map(|bug| self.failure(bug)).collect();
+        let new = self.regressions.map_or(0, |regressions| regressions.names.iter().flatten().count());
         if let Some(RegressionFile { path, failing, .. }) =
-            regressions.filter(|regressions| new + regressions.failing > 0)
+            self.regressions.filter(|own| new + own.failing > 0)
         {
             let new = counted(new as u64, "new failure");
-            let fail = if failing == 1 { "one still fails" } else { "ones still fail" };
+            let fail = if *failing == 1 { "one still fails" } else { "ones still fail" };
             let _ = writeln!(text, "{path}: {new} kept, {failing} earlier {fail}");
         }
         for name in &self.kept.undecided {
@@ -142,13 +193,12 @@ impl Report<'_> {
                 "{name}: undecided, because the hunt stopped before it had checked this kept run"
             );
         }
-        if let Some(diagnosis) = &found.broken {
-            let lines = Vec::from_iter(diagnosis.lines()).join("\n  ");
-            return text
-                + &format!(
-                    "the system does not run even without faults, so this hunt has tested nothing:\n  {lines}\n"
-                );
-        }
+        text
+    }
+
+    /// Formats what the hunt has no verdict on.
+    fn untested(&self) -> String {
+        let (found, mut text) = (self.found, String::new());
         if found.has_judged_nothing() {
             let advice = found.advice.as_ref().map_or(String::new(), |advice| format!(": {advice}"));
             let _ = writeln!(text, "no run has a verdict, so this hunt has tested nothing{advice}");
@@ -158,24 +208,7 @@ impl Report<'_> {
             }
         }
         text.extend(self.doubts().iter().map(|doubt| format!("no verdict: {doubt}\n")));
-        screen.answer.push(text + &found.properties.summary());
-        screen.caveats = if self.all {
-            found.caveats.sentences()
-        } else if !found.bugs.is_empty() {
-            found.caveats.clone().without_chaos().sentences()
-        } else {
-            found.caveats.clone().without_chaos().without_doubts(&self.loaded.scenario).sentences()
-        };
-        if found.runs > 0 {
-            if self.all || found.bugs.is_empty() {
-                screen.evidence.push(found.tried.summary(&self.loaded.scenario, self.all));
-            }
-            screen.evidence.push(self.changed_settings() + &self.scope() + &self.coverage());
-            if !self.all {
-                screen.suggest("details", "add --all");
-            }
-        }
-        screen.to_string()
+        text
     }
 
     /// Formats the numbers of runs and failures, or the reason why there are no runs. `failing` counts kept runs.
@@ -314,7 +347,7 @@ impl Report<'_> {
 
     fn coverage(&self) -> String {
         let found = self.found;
-        match self.extent {
+        match *self.extent {
             SearchScope::Sample => {
                 phrases::behaviours(found.behaviours, found.chance_of_new, found.runs, "run") + "\n"
             }

@@ -5,6 +5,7 @@ use std::process::ExitCode;
 
 use clap::{Args, ValueHint};
 use import::validation::{HistogramChoice, Observation, Tolerance};
+use reports::data::answer::Answer;
 use scenarios::campaigns::folder::Folder;
 use sim_core::Ratio;
 
@@ -12,6 +13,7 @@ use super::reading::{self, SamplingArgs};
 use super::simulation::simulate;
 use super::verdict::Validation;
 use crate::cli::arguments::ScenarioArgs;
+use crate::cli::campaign;
 use crate::cli::error::{CliError, cli_error};
 use crate::input::notes::print_dropped;
 use crate::out_dir::folder::{self, Contents};
@@ -132,15 +134,15 @@ pub fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
         caveats: simulated.caveats,
     };
     let document = result.document();
+    let mut screen = result.screen();
+    let verdict = Some(if result.agrees() { "pass" } else { "fail" });
     let write = |folder: &Folder| {
         folder.write("validate.json", format!("{document:#}\n").as_bytes())?;
-        charts::write_validation(&result.report(), folder.path())
+        let answer = Answer { verdict, ..screen.for_page(campaign::canonical_command()) };
+        charts::write_validation(&result.report(), &answer, folder.path())
     };
     let written = folder.as_ref().filter(|folder| deferred_errors::defer(write(folder)).is_some());
-    if args.json {
-        terminal::print_json(&document)
-    } else {
-        terminal::print(&result.text(written.map(Folder::path)))
-    }?;
+    screen.suggest_report(written.map(Folder::path));
+    if args.json { terminal::print_json(&document) } else { terminal::print(&screen.to_string()) }?;
     Ok(ExitCode::from(u8::from(!result.agrees())))
 }

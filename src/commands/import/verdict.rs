@@ -1,7 +1,6 @@
 //! The result of `validate` as text, as JSON, and as the input of its report.
 
 use std::fmt::Write as _;
-use std::path::Path;
 
 use import::validation::{Curve, Figure, Row, Tolerance};
 use reports::data::validation::{RouteCurves, ValidationReport};
@@ -9,7 +8,7 @@ use scenarios::campaigns::caveat_tally::CaveatTally;
 use serde_json::{Value, json};
 use sim_core::types::number::{counted, duration, percent_trimmed, short, trimmed, whole};
 
-use crate::terminal::phrases;
+use crate::terminal::block::Block;
 use crate::terminal::screen::Screen;
 use crate::terminal::table::{Column, Table};
 
@@ -104,21 +103,17 @@ impl Validation {
         )
     }
 
-    /// Returns the text for the terminal. `out` is the folder that has the report.
-    pub(super) fn text(&self, out: Option<&Path>) -> String {
+    pub(super) fn screen(&self) -> Screen {
         let (left, right) = (Column::Left(0), Column::Right(0));
         let mut table = Table::new(2, &[left, left, right, right, right, right, left]);
-        table.row(HEAD);
+        table.head(HEAD);
         self.cells().into_iter().for_each(|cells| table.row(cells));
-        let notes =
-            self.notes.iter().map(|note| format!("- {}\n", phrases::wrapped(note, "  ").trim_start()));
-        let mut screen = Screen {
+        let notes = self.notes.iter().map(|note| Block::paragraph("- ", note)).collect();
+        Screen {
             answer: vec![self.sentence()],
-            evidence: vec![self.method(), table.render(), bars(&self.rows[0]), notes.collect()],
+            evidence: vec![self.method().into(), table.into(), Block::plot(bars(&self.rows[0])), notes],
             ..Screen::default()
-        };
-        screen.suggest_report(out);
-        screen.to_string()
+        }
     }
 
     pub(super) fn report(&self) -> ValidationReport {
@@ -128,10 +123,8 @@ impl Validation {
         };
         ValidationReport {
             scenario: self.scenario.clone(),
-            sentences: [vec![self.sentence(), self.method()], self.notes.clone()].concat(),
+            headline: self.sentence(),
             routes: self.rows.iter().map(curves).collect(),
-            head: HEAD.map(String::from).to_vec(),
-            cells: self.cells(),
         }
     }
 }

@@ -11,7 +11,7 @@ use studies::capacity::{Control, DayCapacity, Study};
 use studies::document::to_json;
 use studies::options::metric_names::Completion;
 
-use super::capacity_text::{report, text};
+use super::capacity_text::{report, screen, text};
 use crate::cli::arguments::ScenarioArgs;
 use crate::cli::error::CliError;
 use crate::cli::signals::on_ctrl_c;
@@ -73,7 +73,11 @@ pub fn capacity(args: &CapacityArgs) -> Result<ExitCode, CliError> {
     let document = to_json(&found.document());
     let write = |folder: &Folder| {
         folder.write("capacity.json", format!("{document:#}\n").as_bytes())?;
-        charts::write_capacity(&report(&found), folder.path())
+        charts::write_capacity(
+            &report(&found),
+            &screen(&found).for_page(campaign::canonical_command()),
+            folder.path(),
+        )
     };
     let written = folder.as_ref().filter(|folder| deferred_errors::defer(write(folder)).is_some());
     if args.json {

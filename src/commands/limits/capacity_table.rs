@@ -4,6 +4,7 @@ use sim_core::types::number::{duration, milliseconds, percent_trimmed, short, tr
 use studies::capacity::wording::{amount, busiest, rate, resource};
 use studies::capacity::{Capacity, DayCapacity, Demand, LoadPoint};
 
+use crate::terminal::block::Block;
 use crate::terminal::table::Column::{Left, Right};
 use crate::terminal::table::Table;
 
@@ -11,12 +12,12 @@ fn calculation(Demand { units, seconds, rate: most, .. }: &Demand) -> String {
     format!("{} ÷ {} = {}", trimmed(*units, 2), duration(1e9 * seconds), rate(*most))
 }
 
-pub(super) fn table(found: &Capacity) -> (Vec<String>, Vec<Vec<String>>) {
+pub(super) fn table(found: &Capacity) -> Table {
     let interval = if found.seeds < 6 { "rough interval" } else { "95% interval" };
     let row = |day: &DayCapacity| {
         let demand = busiest(day);
         let mark = if day.bottleneck.is_some() && day.doubt().is_none() { "" } else { "?" };
-        vec![
+        [
             day.name.clone(),
             amount(day),
             day.high
@@ -26,16 +27,16 @@ pub(super) fn table(found: &Capacity) -> (Vec<String>, Vec<Vec<String>>) {
             demand.map_or("–".into(), calculation),
         ]
     };
-    (
-        ["", "capacity", interval, "bottleneck", "by hand"].map(String::from).into(),
-        found.days.iter().map(row).collect(),
-    )
+    let mut table = Table::new(2, &[Left(0), Right(0), Right(0), Left(0), Left(0)]);
+    table.head(["", "capacity", interval, "bottleneck", "by hand"]);
+    found.days.iter().for_each(|day| table.row(row(day)));
+    table
 }
 
 /// Formats the latency and the availability over the load.
-pub(super) fn curve(points: &[LoadPoint]) -> String {
+pub(super) fn curve(points: &[LoadPoint]) -> Block {
     if points.is_empty() {
-        return String::new();
+        return Block::default();
     }
     let time = |ms: Option<f64>| ms.map_or("–".into(), milliseconds);
     let mut table = Table::new(2, &[Left(0), Right(0)]);
@@ -46,5 +47,5 @@ pub(super) fn curve(points: &[LoadPoint]) -> String {
     row("median", &|point| time(point.latency_ms_p50));
     row("p99", &|point| time(point.latency_ms_p99));
     row("availability", &|point| percent_trimmed(point.availability, 2));
-    table.render()
+    table.into()
 }

@@ -9,26 +9,24 @@ use studies::capacity::wording::{amount, busiest};
 use studies::capacity::{Capacity, DayCapacity, LoadPoint};
 
 use super::capacity_table::{curve, table};
+use crate::terminal::block::Block;
 use crate::terminal::phrases;
 use crate::terminal::screen::Screen;
-use crate::terminal::table::Column::{Left, Right};
-use crate::terminal::table::Table;
+
+pub(super) fn screen(found: &Capacity) -> Screen {
+    let method = method(found).iter().map(|text| Block::paragraph("", text)).collect();
+    Screen {
+        answer: conclusions(found),
+        evidence: vec![table(found).into(), curve(&found.curve), method],
+        caveats: caveats(found).sentences(),
+        next: Vec::new(),
+    }
+}
 
 /// Returns the text for the terminal. `out` is the folder that has the report.
 pub(super) fn text(found: &Capacity, out: Option<&Path>) -> String {
-    let (head, rows) = table(found);
-    let mut table = Table::new(2, &[Left(0), Right(0), Right(0), Left(0), Left(0)]);
-    [head].into_iter().chain(rows).for_each(|row| table.row(row));
-    let lines = |sentences: &[String]| {
-        sentences.iter().map(|line| phrases::wrapped(line, "") + "\n").collect::<String>()
-    };
-    let method = method(found);
-    let mut screen = Screen {
-        answer: vec![lines(&conclusions(found))],
-        evidence: vec![table.render(), curve(&found.curve), lines(&method)],
-        caveats: caveats(found).sentences(),
-        next: Vec::new(),
-    };
+    let mut screen = screen(found);
+    screen.answer = screen.answer.iter().map(|sentence| phrases::wrapped(sentence, "")).collect();
     screen.suggest_report(out);
     screen.to_string()
 }
@@ -49,16 +47,12 @@ pub(super) fn report(found: &Capacity) -> CapacityReport {
         latency_ms: [point.latency_ms_p50, point.latency_ms_p99],
         availability: point.availability,
     };
-    let caveats = caveats(found).sentences().into_iter().map(|sentence| format!("Caveat: {sentence}"));
-    let (head, cells) = table(found);
     CapacityReport {
         scenario: found.scenario.clone(),
-        sentences: conclusions(found).into_iter().chain(caveats).chain(method(found)).collect(),
+        headline: conclusions(found).into_iter().next().unwrap_or_default(),
         load: found.load,
         bars: found.days.iter().map(bar).collect(),
         curve: found.curve.iter().map(sample).collect(),
         after_stall: found.stall.as_ref().and_then(|stall| stall.capacity),
-        head,
-        cells,
     }
 }

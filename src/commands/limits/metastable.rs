@@ -1,7 +1,7 @@
 //! `squall metastable`: finds the smallest trigger (a temporary disturbance, such as a fault) from which a scenario
 //! does not recover, and the loads at which such a trigger exists.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 use checks::stats::proportion::Proportion;
@@ -112,14 +112,20 @@ pub fn metastable(args: &MetastableArgs) -> Result<ExitCode, CliError> {
         tables::write_probes(out_dir.path(), &trials.probes, &setup.recovered.metric, &trials.runs);
         let Ok(findings) = &findings else { return Ok(()) };
         out_dir.write("metastable.json", format!("{:#}\n", to_json(&findings.document())).as_bytes())?;
-        charts::write_metastable(findings, out_dir.path())
+        charts::write_metastable(
+            findings,
+            &summary(findings).for_page(campaign::canonical_command()),
+            out_dir.path(),
+        )
     };
     let written = campaign::finish(&mut campaign, folder.as_ref(), write);
     let findings = findings?;
     if args.json {
         terminal::print_json(&to_json(&findings.document()))?;
     } else {
-        terminal::print(&summary(&findings, written).to_string())?;
+        let mut screen = summary(&findings);
+        screen.suggest_report(written);
+        terminal::print(&screen.to_string())?;
     }
     let code = ExitCode::from(u8::from(!findings.is_as_expected()));
     let otherwise = || if findings.map.stopped { signals::stopped_code() } else { code };
@@ -164,7 +170,7 @@ pub fn describe_threshold(setup: &Setup, threshold: &Threshold) -> String {
     }
 }
 
-fn summary(findings: &Findings, out: Option<&Path>) -> Screen {
+fn summary(findings: &Findings) -> Screen {
     let Findings { setup, map: found, caveats, .. } = findings;
     let name = |value: &Option<(f64, String)>| {
         value.as_ref().map_or("unchanged".to_string(), |(_, text)| text.clone())
@@ -192,9 +198,7 @@ fn summary(findings: &Findings, out: Option<&Path>) -> Screen {
     if found.stopped && !found.regions.is_empty() {
         answer.insert(0, "stopped early: the thresholds are less precise than --tolerance".into());
     }
-    let mut screen = Screen { answer, evidence: vec![table.render()], caveats, next: Vec::new() };
-    screen.suggest_report(out);
-    screen
+    Screen { answer, evidence: vec![table.into()], caveats, next: Vec::new() }
 }
 
 /// Returns the display name of a load region.

@@ -119,7 +119,8 @@ pub fn write_result(folder: &Folder, findings: &Findings) -> Result<(), CliError
         &findings.plan.metrics(),
         &findings.runs,
     );
-    charts::write_sweep(findings, folder.path())
+    let answer = text::screen(findings, true, false).for_page(findings.command.clone());
+    charts::write_sweep(findings, &answer, folder.path())
 }
 
 /// Prints a sweep. `out` is the folder that has its files.

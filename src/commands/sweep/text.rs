@@ -1,4 +1,4 @@
-//! Formats a sweep for the terminal.
+//! Formats a sweep for the terminal and for its page.
 
 use reports::data::curve::Spacing;
 use scenarios::format::escape::quoted;
@@ -6,6 +6,7 @@ use sim_core::types::number::percent_fixed;
 use studies::sweep::Findings;
 
 use super::points;
+use crate::terminal::block::Block;
 use crate::terminal::plot::plot;
 use crate::terminal::screen::Screen;
 use crate::terminal::table::Column::{Left, Right};
@@ -23,7 +24,7 @@ pub(super) fn screen(findings: &Findings, has_files: bool, all: bool) -> Screen 
     let curve = findings.curves.all.first();
     let plot = curve.map(plot).unwrap_or_default();
     let ranks_settings = findings.plan.parameters.len() > 1 && (all || plot.is_empty());
-    screen.evidence = vec![plot, points(findings, all)];
+    screen.evidence = vec![Block::plot(plot), points(findings, all)];
     if ranks_settings {
         screen.evidence.extend(sensitivity(findings));
     }
@@ -51,7 +52,7 @@ pub(super) fn screen(findings: &Findings, has_files: bool, all: bool) -> Screen 
 }
 
 /// Formats the table of points. A short one has the points that the answer names, and an even sample of the others.
-fn points(findings: &Findings, all: bool) -> String {
+fn points(findings: &Findings, all: bool) -> Block {
     let order = points::order(findings);
     let onsets =
         findings.thresholds.iter().flat_map(|found| &found.onsets).flat_map(|own| [own.passes, own.fails]);
@@ -68,24 +69,23 @@ fn points(findings: &Findings, all: bool) -> String {
     let cells = points::table(findings, &shown);
     let mut table =
         Table::new(0, &[vec![Left(0)], vec![Right(0); cells.numbers.len()], vec![Left(0)]].concat());
-    for row in [cells.head].into_iter().chain(cells.rows) {
-        table.row(row);
-    }
+    table.head(cells.head);
+    cells.rows.into_iter().for_each(|row| table.row(row));
     let more = match order.len() - shown.len() {
         0 => String::new(),
         count => format!("; {count} more points with --all"),
     };
-    format!("{}  (with 95% intervals{more})", table.render())
+    Block::from(table) + format!("  (with 95% intervals{more})")
 }
 
-fn sensitivity(findings: &Findings) -> Vec<String> {
+fn sensitivity(findings: &Findings) -> Vec<Block> {
     let mut tables = Vec::new();
     for (metric, effects) in &findings.result.sensitivity {
         let fit = effects
             .r_squared
             .map_or(String::new(), |share| format!(" (the linear fit explains {})", percent_fixed(share, 0)));
         let mut table = Table::new(0, &[Left(0), Right(0), Left(0)]);
-        table.row([
+        table.head([
             format!("{metric} by setting"),
             "share of the variance".into(),
             format!("standardized coefficient{fit}"),
@@ -96,7 +96,7 @@ fn sensitivity(findings: &Findings) -> Vec<String> {
                 effects.coefficients[index].map_or("–".to_string(), |value| format!("{value:+.2}"));
             table.row([&parameter.path, &share, &coefficient]);
         }
-        tables.push(table.render());
+        tables.push(table.into());
     }
     tables
 }

@@ -3,17 +3,15 @@
 use std::path::Path;
 
 use anyhow::Context;
+use reports::data::answer::Answer;
 use reports::data::comparison::{ComparedMetric, ComparedPolicy};
 use reports::data::courses::{Course, Courses};
 use reports::data::stability::TriggerThreshold;
-use reports::data::{Distributions, Doubts, Failure, MetricOverSeeds};
+use reports::data::{Distributions, Failure, MetricOverSeeds};
 use reports::pages::write_studies;
-use scenarios::campaigns::caveat_tally::CaveatTally;
 use scenarios::campaigns::{Candidate, RunKey};
 use scenarios::catalog::main_metrics::MainMetrics;
 use scenarios::explore::Exploration;
-use scenarios::format::build_id::program;
-use scenarios::format::escape::{as_options, file_argument};
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::RunOptions;
 use studies::compare::all_days::review::Review;
@@ -24,12 +22,17 @@ use studies::options::parameter::Values;
 use studies::{compare, metastable, sweep};
 
 use crate::cli::error::CliError;
-use crate::commands::compare::{answer, phase_table};
+use crate::commands::compare::phase_table;
 use crate::commands::limits::metastable::region_name;
 use crate::commands::sweep::points;
 
 /// Writes an exploration's charts and report to `dir`.
-pub fn write_exploration(loaded: &ValidScenario, found: &Exploration, dir: &Path) -> Result<(), CliError> {
+pub fn write_exploration(
+    loaded: &ValidScenario,
+    found: &Exploration,
+    answer: &Answer,
+    dir: &Path,
+) -> Result<(), CliError> {
     let finished: Vec<_> =
         found.runs.iter().filter_map(|run| Some((run, run.result.as_ref().ok()?))).collect();
     let metric = |name: &String| {
@@ -48,9 +51,6 @@ pub fn write_exploration(loaded: &ValidScenario, found: &Exploration, dir: &Path
             });
         }
     }
-    let sets = as_options(&loaded.overrides);
-    let bounds = found.runs.first().zip(found.runs.last());
-    let seeds = bounds.map_or_else(String::new, |(first, last)| format!("{}..{}", first.seed, last.seed + 1));
     let main = MainMetrics::of(loaded);
     let mut names: Vec<&String> = found.metrics.keys().collect();
     names.sort_by_key(|name| main.rank(name).unwrap_or(usize::MAX));
@@ -61,27 +61,20 @@ pub fn write_exploration(loaded: &ValidScenario, found: &Exploration, dir: &Path
         undecided: (0..finished.len()).filter(|run| finished[*run].1.verdict == "unknown").collect(),
         metrics: names.into_iter().map(metric).collect(),
         curves: finished.iter().filter_map(|(_, summary)| summary.curve.clone()).collect(),
-        replay: format!("{} explore {}{sets} --seeds {seeds}", program(), file_argument(&loaded.name)),
     };
-    let limit = loaded.scenario.model.caveat().map(String::from);
-    let doubts = Doubts {
-        has_checks: loaded.scenario.all_checks().next().is_some(),
-        undecided: (found.runs.len() - finished.iter().filter(|(_, run)| run.verdict != "unknown").count())
-            as u64,
-        sentences: paragraphs(&found.caveats).chain(limit).collect(),
-    };
-    write_studies::write_exploration(&distributions, &doubts, dir).context("cannot write the pictures")?;
+    write_studies::write_exploration(&distributions, answer, dir).context("cannot write the pictures")?;
     Ok(())
 }
 
 /// Writes a comparison's charts and report to `dir`, and also slides if `slides` is set.
 pub fn write_comparison(
     findings: &compare::study::Findings,
+    answer: &Answer,
     dir: &Path,
     slides: bool,
 ) -> Result<(), CliError> {
     let review = &findings.review;
-    let (found, caveats) = (&review.usual().found, &review.caveats());
+    let found = &review.usual().found;
     let phases = phase_table::table(found);
     let metric = |(name, metric): (&String, &MetricComparison)| {
         let policy = |index_of: usize| {
@@ -113,12 +106,10 @@ pub fn write_comparison(
         baseline: found.baseline,
         worlds: found.seeds.len() as u64,
         metrics,
-        conclusions: beside_answer(&answer::page_conclusions(findings), caveats),
         origin: origin(found),
-        replay: found.command.clone(),
         phases,
     };
-    write_studies::write_comparison(&input, &findings.curves, &courses(review), dir)
+    write_studies::write_comparison(&input, (&findings.curves, &courses(review)), answer, dir)
         .context("cannot write the pictures")?;
     if slides {
         let written = write_studies::write_comparison_slides(&input, &dir.join(crate::out_dir::SLIDES))
@@ -160,16 +151,6 @@ fn courses(review: &Review) -> Vec<Courses> {
     shown.filter(|_| !review.is_stopped()).filter_map(courses).collect()
 }
 
-fn paragraphs(caveats: &CaveatTally) -> impl Iterator<Item = String> {
-    caveats.sentences().into_iter().map(|sentence| format!("Caveat: {sentence}"))
-}
-
-/// Puts the caveats after the first conclusion, which is the answer.
-fn beside_answer(conclusions: &[String], caveats: &CaveatTally) -> Vec<String> {
-    let (answer, others) = conclusions.split_at(conclusions.len().min(1));
-    answer.iter().cloned().chain(paragraphs(caveats)).chain(others.iter().cloned()).collect()
-}
-
 /// Formats a comparison's provenance: the seed range and squall's version.
 fn origin(found: &Comparison) -> String {
     let seeds = found.seeds.first().zip(found.seeds.last());
@@ -178,8 +159,8 @@ fn origin(found: &Comparison) -> String {
 }
 
 /// Writes a sweep's charts and report to `dir`.
-pub fn write_sweep(findings: &sweep::Findings, dir: &Path) -> Result<(), CliError> {
-    let sweep::Findings { plan, result: found, metrics, caveats, .. } = findings;
+pub fn write_sweep(findings: &sweep::Findings, answer: &Answer, dir: &Path) -> Result<(), CliError> {
+    let sweep::Findings { plan, result: found, metrics, .. } = findings;
     let point = |item: &sweep::analyze::PointResult| reports::data::sweep::Point {
         label: item.label.clone(),
         values: item.values.clone(),
@@ -219,17 +200,21 @@ pub fn write_sweep(findings: &sweep::Findings, dir: &Path) -> Result<(), CliErro
                 parameters: item.coefficients.iter().copied().zip(item.first_order.iter().copied()).collect(),
             })
             .collect(),
-        conclusions: beside_answer(&findings.conclusions(), caveats),
         metrics: metrics.to_vec(),
     };
     let table = points::table(findings, &points::order(findings));
-    write_studies::write_sweep(&input, &findings.curves, table, dir).context("cannot write the pictures")?;
+    write_studies::write_sweep(&input, (&findings.curves, table), answer, dir)
+        .context("cannot write the pictures")?;
     Ok(())
 }
 
 /// Writes a metastability search's stability map and report to `dir`.
-pub fn write_metastable(findings: &metastable::Findings, dir: &Path) -> Result<(), CliError> {
-    let metastable::Findings { setup, map: found, caveats, .. } = findings;
+pub fn write_metastable(
+    findings: &metastable::Findings,
+    answer: &Answer,
+    dir: &Path,
+) -> Result<(), CliError> {
+    let metastable::Findings { setup, map: found, .. } = findings;
     let name = |value: &Option<(f64, String)>| {
         value.as_ref().map_or("unchanged".to_string(), |(_, text)| text.clone())
     };
@@ -269,8 +254,7 @@ pub fn write_metastable(findings: &metastable::Findings, dir: &Path) -> Result<(
         longest_ns: setup.duration.high,
         sizes: sizes.unwrap_or_default(),
         loads: found.regions.iter().map(load).collect(),
-        conclusions: beside_answer(&found.conclusions, caveats),
     };
-    write_studies::write_stability(&input, dir).context("cannot write the pictures")?;
+    write_studies::write_stability(&input, answer, dir).context("cannot write the pictures")?;
     Ok(())
 }

@@ -102,13 +102,15 @@ fn screen(
             heading.trim_end().into(),
             format!("{sentence}{}{}", moments.concat(), verdict(loaded, outcome, cut)),
         ],
-        evidence: vec![
+        evidence: [
             faults(loaded, outcome, if cut < Cut::LaterFaults { 12 } else { 3 }),
             blocks.budgets.clone(),
             blocks.services[0].clone() + &before(Cut::Calls, blocks.services[1].clone()),
             metrics(loaded, outcome, amount) + &before(Cut::Marks, blocks.steady.clone()),
             before(Cut::Marks, marks(loaded, outcome)),
-        ],
+        ]
+        .map(Into::into)
+        .into(),
         caveats: outcome.caveat_sentences(&loaded.scenario),
         next: Vec::new(),
     };
@@ -116,12 +118,10 @@ fn screen(
     if !loaded.changed {
         let mut header = loaded.opening();
         header.look_for = before(Cut::Hints, header.look_for);
-        screen.evidence.push(hints(
-            loaded,
-            &header,
-            Some(seed).filter(|seed| *seed != loaded.seed()),
-            options.all_metrics,
-        ));
+        screen.evidence.push(
+            hints(loaded, &header, Some(seed).filter(|seed| *seed != loaded.seed()), options.all_metrics)
+                .into(),
+        );
     }
     // A run stopped by `--max-time` has no reproducible fingerprint to print. If `--out` stored the partial run, that
     // copy has its own replay command.

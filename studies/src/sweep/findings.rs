@@ -27,17 +27,25 @@ pub struct Findings {
     pub thresholds: Option<Thresholds>,
     /// The reason why the answer is unknown.
     pub doubt: Option<Doubt>,
+    /// The command that repeats the sweep.
+    pub command: String,
     pub(super) saved_run: Option<SavedRun>,
 }
 
 impl Findings {
     /// Returns the findings in the runs of all shards.
-    pub fn of_shards(plan: Plan, runs: RunTable) -> Findings {
-        let result = plan.judge(&runs);
-        Findings::new(plan, result, runs, None)
+    pub fn of_shards(plan: Plan, overrides: &[String], runs: RunTable) -> Findings {
+        let (result, command) = (plan.judge(&runs), super::reproduction::command(&plan, overrides, None));
+        Findings::new(plan, result, runs, None, command)
     }
 
-    pub(super) fn new(plan: Plan, result: Sweep, runs: RunTable, thresholds: Option<Thresholds>) -> Findings {
+    pub(super) fn new(
+        plan: Plan,
+        result: Sweep,
+        runs: RunTable,
+        thresholds: Option<Thresholds>,
+        command: String,
+    ) -> Findings {
         let metrics = plan.listed_metrics(&runs);
         let caveats = caveats::of_study(&plan.candidates, &metrics, &runs);
         let mut curves = Curves::default();
@@ -64,7 +72,19 @@ impl Findings {
         let checks = FailedChecks::of(plan.candidates.iter().map(|own| own.label.clone()).collect(), &runs);
         let saved_run = if result.stopped { None } else { SavedRun::of(&plan.candidates) };
         let doubt = doubt(&plan, &result, &runs, thresholds.as_ref()).filter(|_| !result.stopped);
-        Findings { plan, result, runs, metrics, curves, caveats, checks, thresholds, doubt, saved_run }
+        Findings {
+            plan,
+            command,
+            result,
+            runs,
+            metrics,
+            curves,
+            caveats,
+            checks,
+            thresholds,
+            doubt,
+            saved_run,
+        }
     }
 
     /// Judges each cure of a saved failure again, by the runs near it.

@@ -16,6 +16,7 @@ pub(crate) mod design;
 pub mod document;
 mod findings;
 pub mod onsets;
+mod reproduction;
 mod sensitivity;
 pub mod study;
 pub mod threshold;

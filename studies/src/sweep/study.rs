@@ -10,7 +10,7 @@ use scenarios::metrics::requirement::parts;
 
 use super::onsets::Thresholds;
 use super::threshold::ThresholdSearch;
-use super::{Findings, Plan, Spec, Sweep};
+use super::{Findings, Plan, Spec, Sweep, reproduction};
 use crate::options::goal::{Objective, Requirement};
 use crate::options::metric_names::{Completion, Resolver, TypedNames};
 use crate::options::parameter::Parameter;
@@ -64,6 +64,7 @@ pub struct Study {
     /// The points before any search. A shard runs only this.
     pub plan: Plan,
     search: Option<ThresholdSearch>,
+    command: String,
 }
 
 impl Study {
@@ -73,7 +74,10 @@ impl Study {
         let typed_names = resolve_names(&mut request, on_completion)?;
         let plan = Plan { typed_names, ..plan(&request)? };
         let search = search(&request, &plan)?;
-        Ok(Study { overrides: request.overrides, plan, search })
+        let threshold =
+            request.threshold.as_ref().map(|own| (own.check.as_deref().unwrap_or_default(), own.tolerance));
+        let command = reproduction::command(&plan, &request.overrides, threshold);
+        Ok(Study { overrides: request.overrides, plan, search, command })
     }
 
     /// Runs the plan's points, and then those that the search adds. If the campaign is interrupted, the findings cover
@@ -85,13 +89,13 @@ impl Study {
         let mut plan = self.plan.clone();
         let (result, mut runs) = plan.run(campaign);
         let Some(search) = self.search.as_ref().filter(|_| !result.stopped) else {
-            return Ok(Findings::new(plan, result, runs, None));
+            return Ok(Findings::new(plan, result, runs, None, self.command.clone()));
         };
         let onsets = search.run(&mut plan, &mut runs, campaign)?;
         let stopped = campaign.is_stopped();
         let thresholds = (!stopped).then(|| Thresholds::new(search.checks(), onsets, &plan, &runs));
         let result = Sweep { stopped, ..plan.judge(&runs) };
-        Ok(Findings::new(plan, result, runs, thresholds))
+        Ok(Findings::new(plan, result, runs, thresholds, self.command.clone()))
     }
 }
 

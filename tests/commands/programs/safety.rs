@@ -37,6 +37,7 @@ fn a_value_of_env_reaches_no_file_and_the_terminal_has_masked_logs() {
     said(&format!("{test} --write-scenario s.yaml node.sh"));
     for command in [
         "explore s.yaml --seeds 2 --out explore",
+        "hunt s.yaml --runs 1 --out hunt",
         "export s.yaml --format csv --out events.csv",
         "report report",
         "cluster --on slurm --write --out job explore s.yaml",

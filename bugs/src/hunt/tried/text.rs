@@ -17,16 +17,33 @@ impl Tried {
     #[must_use]
     pub fn summary(&self, scenario: &Scenario, all: bool) -> String {
         let shown = if all { usize::MAX } else { ROWS_MAX };
+        let mut rows = self.table();
+        let more = rows.len().saturating_sub(shown.saturating_add(1));
+        rows.truncate(rows.len() - more);
+        let more = if more > 0 { format!("  … and {more} more\n") } else { String::new() };
+        aligned(&rows) + &more + &self.gaps(scenario, all)
+    }
+
+    /// Returns the lines about the faults that never fired.
+    #[must_use]
+    pub fn gaps(&self, scenario: &Scenario, all: bool) -> String {
+        let shown = if all { usize::MAX } else { ROWS_MAX };
         let permission =
             if System::of(scenario) == System::Servers { "`survives` or `faults`" } else { "`faults`" };
         let missed = untried(self, true, shown).map(|list| format!("permitted, but never fired: {list}\n"));
         let forbidden =
             untried(self, false, shown).map(|list| format!("never tried, as not in {permission}: {list}\n"));
-        [table(self, shown), missed, forbidden].into_iter().flatten().collect()
+        [missed, forbidden].into_iter().flatten().collect()
+    }
+
+    /// Returns the names of the faults that fired, and then a row for each group. It is empty if none fired.
+    #[must_use]
+    pub fn table(&self) -> Vec<Vec<String>> {
+        table(self).unwrap_or_default()
     }
 }
 
-fn table(Tried(rows): &Tried, shown: usize) -> Option<String> {
+fn table(Tried(rows): &Tried) -> Option<Vec<Vec<String>>> {
     let cells = || rows.values().flatten();
     let columns = BTreeSet::from_iter(cells().filter(|(_, tries)| tries.fired > 0).map(|(fault, _)| *fault));
     columns.first()?;
@@ -34,7 +51,7 @@ fn table(Tried(rows): &Tried, shown: usize) -> Option<String> {
     let corner = if has_gaps { "runs judged/fired" } else { "runs, all judged" };
     let header = [corner].into_iter().chain(columns.iter().map(|fault| name(*fault))).chain(["longest stop"]);
     let mut table = vec![Vec::from_iter(header.map(String::from))];
-    for (group, row) in rows.iter().take(shown) {
+    for (group, row) in rows {
         let cell = |fault| match row.get(fault) {
             None | Some(Tries { fired: 0, .. }) => "-".into(),
             Some(Tries { fired, judged, .. }) if judged < fired => format!("{judged}/{fired}"),
@@ -46,8 +63,7 @@ fn table(Tried(rows): &Tried, shown: usize) -> Option<String> {
         let title = format!("  {}", visible(group));
         table.push([title].into_iter().chain(columns.iter().map(cell)).chain([longest]).collect());
     }
-    let more = rows.len().saturating_sub(shown);
-    Some(aligned(&table) + &if more > 0 { format!("  … and {more} more\n") } else { String::new() })
+    Some(table)
 }
 
 /// Aligns the first column to the left, and the others to the right.

@@ -2,7 +2,7 @@
 
 import './history.css';
 import { render } from 'preact';
-import { useLayoutEffect, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { copy } from '../../src/copy.js';
 import { writeAddress } from '../../state/address-bar.ts';
 import type { Options } from '../options.ts';
@@ -43,7 +43,14 @@ function Playground({ host, initial }: { host: Host; initial: string }) {
   const verdictOf = (name: Model) => (isRevealed ? judged?.models.find((own) => own.model === name) : undefined);
   const verdict = verdictOf(model);
   const address = `#history=${format(bars)}${isRevealed ? '' : '&verdict=hidden'}`;
-  useLayoutEffect(() => writeAddress(address + (options.isEmbedded ? '&embed' : ''), false), [address]);
+  // A change is one step of Back. That of a drag begins with its first move.
+  const [written, isDragging] = [useRef(format(bars)), useRef(false)];
+  useLayoutEffect(() => {
+    const isStep = written.current !== format(bars);
+    writeAddress(address + (options.isEmbedded ? '&embed' : ''), isStep && !isDragging.current);
+    written.current = format(bars);
+    isDragging.current = isStep && document.querySelector('.h-board:active') !== null;
+  }, [address]);
   const put = (index: number, bar: Bar | null) => {
     const others = bars.toSpliced(index, 1);
     const [next, why] = bar ? [others.toSpliced(index, 0, bar), objection(others, bar)] : [others, ''];
@@ -56,7 +63,14 @@ function Playground({ host, initial }: { host: Host; initial: string }) {
   };
   const current = Math.min(selected, bars.length - 1);
   return (
-    <div class="l-shell h-shell" data-scene="history" aria-busy={isBusy}>
+    <div
+      class="l-shell h-shell"
+      data-scene="history"
+      aria-busy={isBusy}
+      onPointerUp={() => {
+        isDragging.current = false;
+      }}
+    >
       <Head host={host} address={address} text={format(bars)} load={(text) => setSketch(parse(text))} />
       <Board bars={bars} selected={current} verdict={isBusy ? undefined : verdict} select={select} put={put} />
       <Tools bars={bars} index={current} put={put} />

@@ -21,6 +21,29 @@ export function Prose({ text }: { text: string }) {
   );
 }
 
+/** Names of charts and metrics in parentheses, with which an author says where to look. */
+const POINTERS = / \(((?:`(?:[\w-]+\.(?:svg|csv)|[a-z]+_[^`= ]+)`(?:, | and )?)+)\)/;
+
+/** A text whose pointers lead to the charts of this page. It leaves out those that only a terminal can follow. */
+function Pointing({ text }: { text: string }) {
+  const links = (names: string) =>
+    names.split('`').map((name) => {
+      const chart = document.querySelector(`[data-file="${CSS.escape(name)}"]`);
+      return (
+        chart && (
+          <button key={name} type="button" class="l-chart" onClick={() => chart.scrollIntoView()}>
+            {name.replace('.svg', '')} ↓
+          </button>
+        )
+      );
+    });
+  return (
+    <>
+      {text.split(POINTERS).map((part, index) => (index % 2 === 1 ? links(part) : <Prose key={index} text={part} />))}
+    </>
+  );
+}
+
 /** The addresses in a source are links only if the scenario is from the library. */
 function Source({ text, hasLinks }: { text: string; hasLinks: boolean }) {
   const parts = hasLinks ? text.split(/(https:\/\/\S*[\w/])/) : [text];
@@ -48,14 +71,14 @@ export function Story({ page, header }: { page: LecturePage; header: PageHeader 
       {about && <h2>{about}</h2>}
       {header.story.map((text, index) => (
         <p key={index}>
-          <Prose text={text} />
+          <Pointing text={text} />
         </p>
       ))}
       {header.look_for && (
         <>
           <h3>Look for{page.edits.length > 0 && <small> in the unchanged run</small>}</h3>
           <p>
-            <Prose text={header.look_for} />
+            <Pointing text={header.look_for} />
           </p>
         </>
       )}
@@ -66,7 +89,7 @@ export function Story({ page, header }: { page: LecturePage; header: PageHeader 
             {header.changes.map((change, index) => (
               <li key={index}>
                 <Offer page={page} change={change} />
-                <Prose text={change.effect} />
+                <Pointing text={change.effect} />
               </li>
             ))}
           </ul>

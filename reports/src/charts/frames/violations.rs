@@ -8,7 +8,7 @@ use crate::data::lanes::{completion_time, end_ns};
 use crate::draw::canvas::{Anchor, Canvas, Paint, Rect};
 use crate::draw::chart::Chart;
 use crate::draw::number::instant;
-use crate::draw::style::{ALARM, INK, SMALL};
+use crate::draw::style::{ALARM, INK, MARGIN, SMALL};
 use crate::draw::text::fit;
 
 /// The height of a row of labels.
@@ -73,9 +73,10 @@ pub fn layout_markers(run: &Run<'_>, chart: &Chart) -> Vec<Marker> {
     let to_marker = |(at, alarm, text): (u64, bool, String)| {
         let text = format!("{text}, {}", instant(at, end));
         let x = chart.at_x(at as f64);
-        let text = fit(&text, SMALL.size, true, chart.rect.w - 20.0);
-        let wide = SMALL.bold().width(&text) + 14.0;
         let left = x - chart.rect.x > chart.rect.right() - x;
+        let room = if left { x } else { chart.rect.right() + MARGIN - x };
+        let text = fit(&text, SMALL.size, true, room - 20.0);
+        let wide = SMALL.bold().width(&text) + 14.0;
         let anchor = if left { Anchor::End } else { Anchor::Start };
         let (from, to) = if left { (x - wide, x + 8.0) } else { (x - 8.0, x + wide) };
         let free = |row: usize| taken.iter().all(|(r, a, b)| *r != row || to < *a || *b < from);

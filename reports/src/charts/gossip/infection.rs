@@ -10,7 +10,7 @@ use crate::draw::canvas::{Canvas, Paint, Rect};
 use crate::draw::chart::{Chart, Stroke};
 use crate::draw::heading::{LegendEntry, draw_legend, heading};
 use crate::draw::number::{duration, percent, whole};
-use crate::draw::style::{BLUE, Color, MARGIN, WIDTH};
+use crate::draw::style::{BLUE, Color, Layout, MARGIN};
 
 const LEFT: f64 = 110.0;
 const HEIGHT: f64 = 420.0;
@@ -22,7 +22,7 @@ const NARROW: Color = Color(0x8fc1e6);
 
 /// Draws the infection curves. Returns `None` if no run has one.
 #[must_use]
-pub fn infection(input: &Distributions) -> Option<String> {
+pub fn infection(input: &Distributions, layout: Layout) -> Option<String> {
     let news = input.curves.first()?.news;
     let curves: Vec<&Curve> = input.curves.iter().filter(|curve| curve.news == news).collect();
     let last = curves.iter().filter_map(|curve| curve.reached_ns.last()).copied().max()?;
@@ -33,7 +33,7 @@ pub fn infection(input: &Distributions) -> Option<String> {
         SpreadKind::Deaths => ("a crash", "others that declared the crashed one dead"),
     };
     let summary = subtitle(&curves, since);
-    let mut canvas = Canvas::new("infection", WIDTH);
+    let mut canvas = Canvas::new("infection", layout.width());
     let scenario = if input.scenario.is_empty() { "unnamed scenario" } else { &input.scenario };
     let name = format!("{scenario} · {}", counted(curves.len() as u64, "run"));
     let mut y = heading(&mut canvas, "infection curves over seeds", &name, &summary);
@@ -43,7 +43,7 @@ pub fn infection(input: &Distributions) -> Option<String> {
     let x = Axis::titled_time(end, 10, &format!("time since {since}"));
     let mut share = Axis::from_zero(1.0, 4, of);
     share.ticks = (0..=4).map(|i| (f64::from(i) / 4.0, format!("{}%", 25 * i))).collect();
-    let chart = Chart { rect: Rect::new(LEFT, y, WIDTH - LEFT - MARGIN, HEIGHT), x, y: share };
+    let chart = Chart { rect: Rect::new(LEFT, y, layout.width() - LEFT - MARGIN, HEIGHT), x, y: share };
     let bands = bands(&curves, end);
     let area = |canvas: &mut Canvas, low: usize, high: usize, color| {
         let up = bands.iter().map(|(at, q)| (*at, q[high]));

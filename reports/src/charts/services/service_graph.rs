@@ -14,7 +14,7 @@ use crate::draw::canvas::{Canvas, Paint, Rect, Type};
 use crate::draw::heading::{LegendEntry, draw_legend, heading, run_name};
 use crate::draw::labels::LabelLayout;
 use crate::draw::number::{percent, short};
-use crate::draw::style::{ALARM, Color, INK, MARGIN, MUTED, SMALL, VERMILLION};
+use crate::draw::style::{ALARM, Color, INK, Layout, MARGIN, MUTED, SMALL, VERMILLION};
 use crate::draw::text::fit;
 
 /// Height of a service's box, in pixels.
@@ -28,12 +28,12 @@ struct ServiceBox<'a> {
     rect: Rect,
 }
 
-/// Draws the service graph. Returns `None` for slides, and if there are no calls between services.
+/// Draws the service graph. Returns `None` for slides and phones, and if there are no calls between services.
 #[must_use]
 pub fn service_graph(run: &Run<'_>) -> Option<String> {
     let record = run.record;
-    if run.is_slide {
-        // The graph has too much text for a slide.
+    if run.layout != Layout::Page {
+        // The graph has too much text for a narrow canvas.
         return None;
     }
     let figures = graph_stats(record)?;

@@ -16,7 +16,7 @@ use crate::draw::canvas::{Canvas, Paint, Rect};
 use crate::draw::chart::Chart;
 use crate::draw::heading::{heading, run_name};
 use crate::draw::number::{duration, instant};
-use crate::draw::style::{BLUE, Color, MARGIN, MUTED, SMALL, VERMILLION};
+use crate::draw::style::{BLUE, Color, Layout, MARGIN, MUTED, SMALL, VERMILLION};
 use crate::draw::text::fit;
 
 /// X coordinate at which the time axis starts.
@@ -25,12 +25,12 @@ const ROW_HEIGHT: f64 = 24.0;
 /// Maximum number of spans drawn. The deepest spans are dropped first.
 const ROWS_MAX: usize = 40;
 
-/// Draws the waterfall. Returns `None` for slides, and if the run has no traces.
+/// Draws the waterfall. Returns `None` for slides and phones, and if the run has no traces.
 #[must_use]
 pub fn waterfall(run: &Run<'_>) -> Option<String> {
     let record = run.record;
-    if run.is_slide {
-        // The waterfall has too much text for a slide.
+    if run.layout != Layout::Page {
+        // The waterfall has too much text for a narrow canvas.
         return None;
     }
     let all = traces(record);

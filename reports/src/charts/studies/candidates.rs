@@ -3,35 +3,35 @@
 
 use sim_core::types::number::counted;
 
+use super::rows::RowShape;
 use crate::data::comparison::{ComparedMetric, Comparison, METRICS_MAX};
 use crate::draw::axis::Axis;
-use crate::draw::canvas::{Canvas, Paint, Rect};
+use crate::draw::canvas::{Canvas, Paint};
 use crate::draw::chart::Chart;
 use crate::draw::distinct::fit_distinct;
 use crate::draw::heading::heading;
 use crate::draw::number::{short, unit_of, unit_suffix};
-use crate::draw::sheets::{Paging, Sheets};
-use crate::draw::style::{BLUE, Color, INK, LABEL, MARGIN, MUTED, SMALL, WIDTH};
+use crate::draw::sheets::Sheets;
+use crate::draw::style::{BLUE, Color, INK, LABEL, Layout, MARGIN, MUTED, SMALL};
 use crate::draw::text::fit;
 
 const ROW_HEIGHT: f64 = 46.0;
-const LABELS_WIDTH: f64 = 210.0;
-const NUMBERS: f64 = 330.0;
+const ROW: RowShape = RowShape { labels: 210.0, numbers: 330.0, height: ROW_HEIGHT };
 /// Most rows that fit a slide.
 const ROWS_MAX: usize = 9;
 const BINS: usize = 80;
 
 /// Draws the distributions of a comparison's candidates.
-pub(crate) fn sheets(input: &Comparison, paging: Paging) -> Vec<String> {
+pub(crate) fn sheets(input: &Comparison, layout: Layout) -> Vec<String> {
     let subtitle = format!(
         "each metric in {} under each candidate · line: median · bracket: middle 95% of the runs",
         counted(input.worlds, "run")
     );
     let head =
         |canvas: &mut Canvas| heading(canvas, "distributions per candidate", &input.title, &subtitle) + 10.0;
-    let mut sheets = Sheets::new("candidates", WIDTH, paging, &head);
+    let mut sheets = Sheets::new("candidates", layout, &head);
     let rows: Vec<_> =
-        fit_distinct(&input.labels, SMALL.bold(), LABELS_WIDTH - 12.0).into_iter().enumerate().collect();
+        fit_distinct(&input.labels, SMALL.bold(), ROW.label_width(layout)).into_iter().enumerate().collect();
     for metric in input.shown().take(METRICS_MAX) {
         for rows in rows.chunks(ROWS_MAX) {
             sheets.add(&|canvas, top| panel(canvas, input, metric, rows, top));
@@ -52,33 +52,32 @@ fn panel(
     let (min, max) = (all().fold(f64::INFINITY, f64::min), all().fold(f64::NEG_INFINITY, f64::max));
     let (name, unit, size) = unit_of(&metric.name, min.abs().max(max.abs()));
     let title = if unit.is_empty() { name } else { format!("{name} ({unit})") };
-    canvas.text(MARGIN, top + 16.0, &fit(&title, LABEL.size, true, WIDTH - 2.0 * MARGIN), &LABEL.bold());
-    let rect = Rect::new(
-        MARGIN + LABELS_WIDTH,
-        top + 26.0,
-        WIDTH - 2.0 * MARGIN - LABELS_WIDTH - NUMBERS,
-        ROW_HEIGHT * rows.len() as f64,
+    canvas.text(
+        MARGIN,
+        top + 16.0,
+        &fit(&title, LABEL.size, true, canvas.width() - 2.0 * MARGIN),
+        &LABEL.bold(),
     );
-    let chart = Chart { rect, x: Axis::spanning(min / size, max / size, 6, ""), y: Axis::unlabelled(1.0) };
+    let places = ROW.rows(canvas, top + 26.0, rows.len());
+    let x = Axis::spanning(min / size, max / size, 6, "");
+    let chart = Chart { rect: places.rect, x, y: Axis::unlabelled(1.0) };
     chart.grid(canvas);
     for (position, (index, label)) in rows.iter().enumerate() {
         let values =
             &metric.policies.get(*index).map_or_else(Vec::new, |policy| sorted(&policy.values, size));
-        let bottom = rect.y + ROW_HEIGHT * (position as f64 + 1.0);
-        let look = if *index == input.baseline { SMALL.bold() } else { SMALL };
-        canvas.text(MARGIN, bottom - 14.0, label, &look);
-        if values.is_empty() {
-            continue;
+        let mut numbers = String::new();
+        if !values.is_empty() {
+            row(canvas, &chart, values, places.bottom(position));
+            let at = |share: f64| short(checks::stats::summary::percentile(values, share).unwrap_or(0.0));
+            numbers = format!("median {}{}, {} – {}", at(0.5), unit_suffix(unit), at(0.025), at(0.975));
         }
-        row(canvas, &chart, values, bottom);
-        let at = |share: f64| checks::stats::summary::percentile(values, share).unwrap_or(0.0);
-        let unit = unit_suffix(unit);
-        let text = format!("median {}{unit}, {} – {}", short(at(0.5)), short(at(0.025)), short(at(0.975)));
-        canvas.text(
-            rect.right() + 14.0,
-            bottom - 14.0,
-            &fit(&text, SMALL.size, false, NUMBERS - 14.0),
-            &SMALL.color(MUTED),
+        let look = if *index == input.baseline { SMALL.bold() } else { SMALL };
+        places.write(
+            canvas,
+            position,
+            (label, look),
+            (&numbers, SMALL.color(MUTED)),
+            canvas.width() - MARGIN,
         );
     }
     chart.x_axis(canvas) + 14.0
@@ -108,7 +107,7 @@ fn row(canvas: &mut Canvas, chart: &Chart, values: &[f64], bottom: f64) {
 mod tests {
     use checks::metric::descriptor::Better;
 
-    use super::{Paging, sheets};
+    use super::{Layout, sheets};
     use crate::data::comparison::{ComparedMetric, ComparedPolicy, Comparison};
 
     #[test]
@@ -124,12 +123,10 @@ mod tests {
                 better: Better::Less,
                 policies: vec![policy(&[1.0, 2.0, 3.0]), policy(&[2.0, 4.0, 6.0])],
             }],
-            conclusions: Vec::new(),
             origin: String::new(),
-            replay: String::new(),
             phases: None,
         };
-        let svg = sheets(&input, Paging::Whole).remove(0);
+        let svg = sheets(&input, Layout::Page).remove(0);
         assert!(svg.contains(">first<") && svg.contains("median 4 ms"), "{svg}");
     }
 }

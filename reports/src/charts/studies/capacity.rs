@@ -5,8 +5,8 @@ use crate::draw::axis::Axis;
 use crate::draw::canvas::{Canvas, Paint, Rect};
 use crate::draw::chart::Chart;
 use crate::draw::heading::{LegendEntry, draw_legend, heading};
-use crate::draw::sheets::{Paging, Sheets};
-use crate::draw::style::{BLUE, INK, LABEL, MARGIN, ORANGE, VERMILLION, WIDTH};
+use crate::draw::sheets::Sheets;
+use crate::draw::style::{BLUE, INK, LABEL, Layout, MARGIN, ORANGE, VERMILLION};
 use crate::draw::text::fit;
 
 /// Most rows that fit a slide.
@@ -14,8 +14,8 @@ const ROWS_MAX: usize = 9;
 const ROW: f64 = 47.0;
 
 #[must_use]
-pub(crate) fn capacity(report: &CapacityReport) -> Vec<String> {
-    let summary = report.sentences.first().map_or("", String::as_str);
+pub(crate) fn capacity(report: &CapacityReport, layout: Layout) -> Vec<String> {
+    let summary = &report.headline;
     let keys = [
         (BLUE, "meets the objective"),
         (INK, "interval"),
@@ -27,7 +27,7 @@ pub(crate) fn capacity(report: &CapacityReport) -> Vec<String> {
         let top = heading(canvas, "capacity", &report.scenario, summary) + 8.0;
         draw_legend(canvas, MARGIN, top, &keys) + 12.0
     };
-    let mut sheets = Sheets::new("capacity", WIDTH, Paging::Slides, &head);
+    let mut sheets = Sheets::new("capacity", layout, &head);
     for bars in report.bars.chunks(ROWS_MAX) {
         sheets.add(&|canvas, top| panel(canvas, report, bars, top));
     }
@@ -36,7 +36,7 @@ pub(crate) fn capacity(report: &CapacityReport) -> Vec<String> {
 
 fn panel(canvas: &mut Canvas, report: &CapacityReport, bars: &[CapacityBar], top: f64) -> f64 {
     let rows = bars.len() as f64;
-    let width = WIDTH - 2.0 * MARGIN - 28.0;
+    let width = canvas.width() - 2.0 * MARGIN - 28.0;
     // A capacity that rests on an unknown number may lie far beyond the others.
     let most = 1.3 * report.bars.iter().map(|bar| bar.certain).fold(report.load, f64::max);
     let x = Axis::from_zero(most, 8, "operations per second");

@@ -5,8 +5,8 @@ use crate::draw::axis::Axis;
 use crate::draw::canvas::{Canvas, Paint, Rect};
 use crate::draw::chart::{Chart, Stroke};
 use crate::draw::heading::{LegendEntry, draw_legend, heading};
-use crate::draw::sheets::{Paging, Sheets};
-use crate::draw::style::{LABEL, MARGIN, SERIES, WIDTH};
+use crate::draw::sheets::Sheets;
+use crate::draw::style::{LABEL, Layout, MARGIN, SERIES};
 use crate::draw::text::fit;
 
 const LEFT: f64 = 104.0;
@@ -15,9 +15,9 @@ const HEIGHT: f64 = 170.0;
 type Lines = Vec<Vec<(f64, Option<f64>)>>;
 
 #[must_use]
-pub(crate) fn courses(title: &str, all: &[Courses]) -> Vec<String> {
+pub(crate) fn courses(title: &str, all: &[Courses], layout: Layout) -> Vec<String> {
+    let Some(Courses { runs, .. }) = all.first() else { return Vec::new() };
     let summary = "One run of each candidate, by the time at which operations began. Faults are shaded.";
-    let runs = all.first().map_or(&[][..], |first| &first.runs);
     let keys: Vec<LegendEntry> = runs
         .iter()
         .zip(SERIES)
@@ -25,9 +25,9 @@ pub(crate) fn courses(title: &str, all: &[Courses]) -> Vec<String> {
         .collect();
     let head = |canvas: &mut Canvas| {
         let top = heading(canvas, "latency and availability over time", title, summary) + 8.0;
-        draw_legend(canvas, LEFT, top, &keys)
+        draw_legend(canvas, MARGIN, top, &keys)
     };
-    let mut sheets = Sheets::new("courses", WIDTH, Paging::Slides, &head);
+    let mut sheets = Sheets::new("courses", layout, &head);
     for courses in all {
         sheets.add(&|canvas, top| day(canvas, courses, top));
     }
@@ -38,7 +38,7 @@ fn day(canvas: &mut Canvas, courses: &Courses, top: f64) -> f64 {
     canvas.text(
         LEFT,
         top + 28.0,
-        &fit(&courses.title, LABEL.size, true, WIDTH - LEFT - MARGIN),
+        &fit(&courses.title, LABEL.size, true, canvas.width() - LEFT - MARGIN),
         &LABEL.bold(),
     );
     let latencies: Lines = courses.runs.iter().map(|run| run.latency.clone()).collect();
@@ -58,8 +58,11 @@ fn day(canvas: &mut Canvas, courses: &Courses, top: f64) -> f64 {
 
 fn panel(canvas: &mut Canvas, courses: &Courses, top: f64, y: Axis, lines: &Lines) -> Chart {
     let end = courses.runs.iter().map(|run| run.end).max().unwrap_or(1);
-    let chart =
-        Chart { rect: Rect::new(LEFT, top, WIDTH - LEFT - MARGIN - 14.0, HEIGHT), x: Axis::time(end, 8), y };
+    let chart = Chart {
+        rect: Rect::new(LEFT, top, canvas.width() - LEFT - MARGIN - 14.0, HEIGHT),
+        x: Axis::time(end, 8),
+        y,
+    };
     chart.shade_faults(canvas, courses.runs.first().map_or(&[], |run| &run.faults));
     chart.grid(canvas);
     for (line, (color, dash)) in lines.iter().zip(SERIES) {

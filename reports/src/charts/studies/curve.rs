@@ -12,41 +12,43 @@ use crate::draw::chart::{Chart, Stroke};
 use crate::draw::distinct::fit_distinct;
 use crate::draw::heading::heading;
 use crate::draw::sheets::{ASPECT, numbered};
-use crate::draw::style::{ALARM, Color, LABEL, MARGIN, MUTED, ORANGE, PAPER, SERIES, SMALL};
+use crate::draw::style::{ALARM, Color, LABEL, Layout, MARGIN, MUTED, ORANGE, PAPER, SERIES, SMALL};
 use crate::draw::text::{fit, wrap};
 
 /// Narrower than other charts, so that its text is larger on a slide.
 const WIDTH: f64 = 960.0;
 const HEIGHT: f64 = WIDTH * ASPECT;
+/// The height of the plot and its axis on a phone.
+const PHONE_HEIGHT: f64 = 360.0;
 const LEGEND_TEXT_MAX: f64 = 200.0;
 const NOTE_HEIGHT: f64 = 18.0;
 
 /// Draws a chart for each curve, and further ones for a curve with many lines.
-pub(crate) fn curves(study: &Curves) -> Vec<String> {
+pub(crate) fn curves(study: &Curves, layout: Layout) -> Vec<String> {
     let sheets = study
         .all
         .iter()
         .flat_map(|curve| curve.lines.chunks(Curve::LINES_MAX).map(move |lines| (curve, lines)));
     sheets
         .enumerate()
-        .map(|(index, (curve, lines))| sheet(study, curve, lines, &numbered("curve", index)))
+        .map(|(index, (curve, lines))| sheet(study, curve, lines, &numbered("curve", index), layout))
         .collect()
 }
 
-fn sheet(study: &Curves, curve: &Curve, lines: &[Line], name: &str) -> String {
-    let mut canvas = Canvas::new(name, WIDTH);
+fn sheet(study: &Curves, curve: &Curve, lines: &[Line], name: &str, layout: Layout) -> String {
+    let mut canvas = Canvas::new(name, WIDTH.min(layout.width()));
     let title = match &curve.line_settings[..] {
         [second] => format!("{} by {} and {second}", curve.unit().words, curve.setting),
         _ => format!("{} by {}", curve.unit().words, curve.setting),
     };
-    let scenario = fit(&study.scenario, LABEL.size, false, 300.0);
-    let top = heading(&mut canvas, &scenario, &title, &curve.headline) + 16.0;
-    let notes = notes(study, curve);
-    let notes_top = HEIGHT - 10.0 - NOTE_HEIGHT * notes.len() as f64;
+    let (top, right) = head(&mut canvas, (&title, &study.scenario), curve, lines);
+    let notes = notes(study, curve, &canvas);
+    let notes_height = 10.0 + NOTE_HEIGHT * notes.len() as f64;
+    let height = if canvas.is_phone() { top + PHONE_HEIGHT + notes_height } else { HEIGHT };
+    let notes_top = height - notes_height;
     for (index, note) in notes.iter().enumerate() {
         canvas.text(MARGIN, notes_top + 13.0 + NOTE_HEIGHT * index as f64, note, &SMALL.color(MUTED));
     }
-    let right = legend(&mut canvas, lines, top);
     let y = y_axis(curve);
     let left = MARGIN + 30.0 + y.ticks.iter().map(|(_, label)| SMALL.width(label)).fold(0.0, f64::max);
     let rect = Rect::new(left, top, right - left, notes_top - 58.0 - top);
@@ -86,7 +88,7 @@ fn sheet(study: &Curves, curve: &Curve, lines: &[Line], name: &str) -> String {
             marker(&mut canvas, &chart, curve, point, at(point), color);
         }
     }
-    canvas.finish(HEIGHT, &format!("{title} in {}", study.scenario), &curve.headline)
+    canvas.finish(height, &format!("{title} in {}", study.scenario), &curve.headline)
 }
 
 fn has_ring(point: &CurvePoint) -> bool {
@@ -125,25 +127,34 @@ fn marker(
     });
 }
 
-/// Draws the lines' labels at the right. Returns the right edge of the space that remains.
-fn legend(canvas: &mut Canvas, lines: &[Line], top: f64) -> f64 {
+/// Draws the heading and the legend: at the right, or on a phone at the top. Returns the upper and the right edge of
+/// the space that remains.
+fn head(canvas: &mut Canvas, (title, scenario): (&str, &str), curve: &Curve, lines: &[Line]) -> (f64, f64) {
+    let (scenario, right) = (fit(scenario, LABEL.size, false, 300.0), canvas.width() - MARGIN);
+    let (name, room) =
+        if canvas.is_phone() { (title, right - MARGIN - 38.0) } else { (&*scenario, LEGEND_TEXT_MAX) };
+    let top = heading(canvas, name, title, &curve.headline) + 16.0;
     let labels: Vec<String> = lines.iter().map(|line| line.label.clone()).collect();
-    let labels = fit_distinct(&labels, SMALL, LEGEND_TEXT_MAX);
+    let labels = fit_distinct(&labels, SMALL, room);
     let widest = labels.iter().map(|label| SMALL.width(label)).fold(0.0, f64::max);
-    let left = WIDTH - MARGIN - widest;
     if widest == 0.0 {
-        return left - 10.0;
+        return (top, right - 10.0);
     }
+    let left = if canvas.is_phone() { MARGIN + 38.0 } else { right - widest };
     for (index, (label, (color, dash))) in labels.iter().zip(SERIES).enumerate() {
         let y = top + 10.0 + 26.0 * index as f64;
         canvas.line((left - 38.0, y), (left - 8.0, y), &Paint::line(color, 2.6).dashed(dash));
         canvas.text(left, y + 5.0, label, &SMALL);
     }
-    left - 56.0
+    if canvas.is_phone() {
+        (top + 26.0 * labels.len() as f64 + 14.0, right - 10.0)
+    } else {
+        (top, left - 56.0)
+    }
 }
 
 /// Returns the lines below the chart: the meaning of its metric and its marks, the overrides, and the first caveat.
-fn notes(study: &Curves, curve: &Curve) -> Vec<String> {
+fn notes(study: &Curves, curve: &Curve, canvas: &Canvas) -> Vec<String> {
     let most = curve.points().map(|point| point.estimate.runs()).max().unwrap_or(0);
     let up_to = if curve.points().any(|point| point.estimate.runs() < most) { "up to " } else { "" };
     let mut parts = vec![format!("{up_to}{} a point", counted(most, "seed"))];
@@ -159,7 +170,8 @@ fn notes(study: &Curves, curve: &Curve) -> Vec<String> {
     ];
     parts.extend(marks.iter().filter(|(is_drawn, _)| *is_drawn).map(|(_, text)| (*text).to_string()));
     parts.extend(study.overrides.iter().cloned());
-    let lines = |text: &str| wrap(text, SMALL.size, false, WIDTH - 2.0 * MARGIN, 2);
+    let lines_max = if canvas.is_phone() { 5 } else { 2 };
+    let lines = |text: &str| wrap(text, SMALL.size, false, canvas.width() - 2.0 * MARGIN, lines_max);
     let caveat = match &study.caveats[..] {
         [] => String::new(),
         [only] => format!("Caveat: {only}"),

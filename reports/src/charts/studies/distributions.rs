@@ -14,9 +14,9 @@ use crate::draw::canvas::{Canvas, Paint, Rect};
 use crate::draw::chart::Chart;
 use crate::draw::heading::heading;
 use crate::draw::number::{short, unit_of, unit_suffix, whole};
-use crate::draw::sheets::{Paging, Sheets};
+use crate::draw::sheets::Sheets;
 use crate::draw::style::{
-    ALARM, BLUE, Color, GREEN, GRID, INK, LABEL, MARGIN, MUTED, PAPER, SMALL, VERMILLION, WIDTH,
+    ALARM, BLUE, Color, GREEN, GRID, INK, LABEL, Layout, MARGIN, MUTED, PAPER, SMALL, VERMILLION,
 };
 use crate::draw::text::fit;
 
@@ -28,14 +28,11 @@ const PANEL_HEIGHT: f64 = 228.0;
 const GAP: f64 = 34.0;
 /// Maximum number of metrics drawn.
 const METRICS_MAX: usize = 30;
+const PHONE_METRICS_MAX: usize = 6;
 
 /// Draws the metric distributions of an exploration (one scenario run with many seeds).
 #[must_use]
-pub fn distributions(input: &Distributions) -> String {
-    sheets(input, Paging::Whole).remove(0)
-}
-
-pub(crate) fn sheets(input: &Distributions, paging: Paging) -> Vec<String> {
+pub fn sheets(input: &Distributions, layout: Layout) -> Vec<String> {
     let scenario = if input.scenario.is_empty() { "unnamed scenario" } else { &input.scenario };
     let name = format!("{scenario} · {}", counted(input.seeds.len() as u64, "seed"));
     let summary_line = subtitle(input);
@@ -43,15 +40,17 @@ pub(crate) fn sheets(input: &Distributions, paging: Paging) -> Vec<String> {
         let top = heading(canvas, "distributions over seeds", &name, &summary_line) + 4.0;
         verdicts(canvas, input, top)
     };
-    let mut sheets = Sheets::new("distributions", WIDTH, paging, &head);
+    let mut sheets = Sheets::new("distributions", layout, &head);
     let shown: Vec<(&MetricOverSeeds, Vec<f64>)> = input
         .metrics
         .iter()
         .map(|metric| (metric, finite(metric)))
         .filter(|(metric, values)| varies(values) && !is_per_client(&metric.name))
         .collect();
-    let width = (WIDTH - 2.0 * MARGIN - GAP * (COLUMNS - 1) as f64) / COLUMNS as f64;
-    for row in shown[..shown.len().min(METRICS_MAX)].chunks(COLUMNS) {
+    let (columns, most) =
+        if layout == Layout::Phone { (1, PHONE_METRICS_MAX) } else { (COLUMNS, METRICS_MAX) };
+    let width = (layout.width() - 2.0 * MARGIN - GAP * (columns - 1) as f64) / columns as f64;
+    for row in shown[..shown.len().min(most)].chunks(columns) {
         sheets.add(&|canvas, top| {
             for (column, (metric, values)) in row.iter().enumerate() {
                 let x = MARGIN + column as f64 * (width + GAP);
@@ -60,8 +59,8 @@ pub(crate) fn sheets(input: &Distributions, paging: Paging) -> Vec<String> {
             top + PANEL_HEIGHT
         });
     }
-    if shown.len() > METRICS_MAX {
-        sheets.note(&format!("and {} more metrics", shown.len() - METRICS_MAX));
+    if shown.len() > most {
+        sheets.note(&format!("and {} more metrics", shown.len() - most));
     }
     sheets.finish(&format!("Distributions over seeds of {scenario}"), &summary_line)
 }
@@ -99,7 +98,7 @@ fn verdicts(canvas: &mut Canvas, input: &Distributions, top: f64) -> f64 {
         return top;
     }
     let bad = failed(input);
-    let bar = Rect::new(MARGIN, top + 2.0, WIDTH - 2.0 * MARGIN, 20.0);
+    let bar = Rect::new(MARGIN, top + 2.0, canvas.width() - 2.0 * MARGIN, 20.0);
     canvas.rect(bar, &Paint::solid(Color(0xbfe3d7)).outlined(GREEN, 1.0));
     // Draw each failure at its seed's position, so that clusters of failures are visible.
     let wide = (bar.w / runs as f64).max(2.0);
@@ -121,7 +120,8 @@ fn verdicts(canvas: &mut Canvas, input: &Distributions, top: f64) -> f64 {
         let first = bad.first().map_or(0, |run| input.seeds[*run]);
         format!("{} failed (stripes), the first at seed {first}", whole(bad.len() as u64))
     };
-    canvas.text(WIDTH / 2.0, y, &text, &SMALL.bold().middle());
+    let y = if canvas.is_phone() { y + 20.0 } else { y };
+    canvas.text(canvas.width() / 2.0, y, &text, &SMALL.bold().middle());
     y + 22.0
 }
 

@@ -4,6 +4,7 @@
 use checks::metric::descriptor::Better;
 use sim_core::types::number::{counted, difference_with_interval};
 
+use super::rows::RowShape;
 use crate::data::comparison::{ComparedMetric, ComparedPolicy, Comparison, METRICS_MAX};
 use crate::draw::axis::Axis;
 use crate::draw::canvas::{Canvas, Fill, Hatch, Paint, Rect};
@@ -11,31 +12,33 @@ use crate::draw::chart::Chart;
 use crate::draw::distinct::fit_distinct;
 use crate::draw::heading::heading;
 use crate::draw::number::{percent, short, unit_of, unit_suffix, whole};
-use crate::draw::sheets::{Paging, Sheets};
-use crate::draw::style::{BLUE, Color, GREEN, INK, LABEL, MARGIN, MUTED, PAPER, SMALL, VERMILLION, WIDTH};
+use crate::draw::sheets::Sheets;
+use crate::draw::style::{BLUE, Color, GREEN, INK, LABEL, Layout, MARGIN, MUTED, PAPER, SMALL, VERMILLION};
 use crate::draw::text::fit;
 
-const ROW_HEIGHT: f64 = 34.0;
 /// Most rows that fit a slide.
 const ROWS_MAX: usize = 12;
-/// Width of the label column, in pixels.
-const LABELS: f64 = 210.0;
-const CHART: f64 = 370.0;
-const NUMBERS: f64 = 310.0;
+/// The width of the bar of runs that each side won, in pixels.
+const WINS: f64 = 172.0;
+const ROW: RowShape = RowShape { labels: 210.0, numbers: 320.0 + WINS, height: 34.0 };
 /// Color of a difference that is not statistically significant.
 const NOT_SIGNIFICANT: Color = MUTED;
 
 /// Draws the effect plot of a comparison.
-pub(crate) fn sheets(input: &Comparison, paging: Paging) -> Vec<String> {
+pub(crate) fn sheets(input: &Comparison, layout: Layout) -> Vec<String> {
     let base = input.labels.get(input.baseline).map_or("", String::as_str);
+    let bars = if layout == Layout::Page {
+        "; bars: share of seeds with a smaller and with a greater value"
+    } else {
+        ""
+    };
     let subtitle = format!(
-        "mean difference to {base} in the same {}, with 95% intervals; filled: significant (Holm-adjusted); \
-         bars: share of runs with a smaller and with a greater value",
-        counted(input.worlds, "run")
+        "mean difference to {base} with the same {}, and 95% intervals; filled: significant (Holm-adjusted){bars}",
+        counted(input.worlds, "seed")
     );
     let head = |canvas: &mut Canvas| heading(canvas, "paired differences", &input.title, &subtitle) + 10.0;
-    let mut sheets = Sheets::new("effect", WIDTH, paging, &head);
-    let labels = fit_distinct(&input.labels, SMALL, LABELS - 12.0);
+    let mut sheets = Sheets::new("effect", layout, &head);
+    let labels = fit_distinct(&input.labels, SMALL, ROW.label_width(layout));
     let shown: Vec<&ComparedMetric> = input.shown().collect();
     for metric in shown.iter().take(METRICS_MAX) {
         let rows = labels.iter().zip(&metric.policies).enumerate();
@@ -74,23 +77,24 @@ fn panel(
     }
     let (name, unit, size) = unit_of(&metric.name, min.abs().max(max.abs()));
     let unit = unit_suffix(unit);
-    canvas.text(MARGIN, top + 16.0, &fit(&name, LABEL.size, true, LABELS + CHART * 0.3), &LABEL.bold());
     let base = metric.policies[input.baseline].mean;
     let (base_name, own_unit, own_size) = unit_of(&metric.name, base);
     assert_eq!(base_name, name, "the same metric");
     let baseline = format!("baseline {}{}", short(base / own_size), unit_suffix(own_unit));
-    canvas.text(WIDTH - MARGIN, top + 16.0, &baseline, &SMALL.color(MUTED).end());
-    let rect = Rect::new(MARGIN + LABELS, top + 30.0, CHART, ROW_HEIGHT * others.len() as f64);
+    let right = canvas.width() - MARGIN;
+    let room = right - MARGIN - SMALL.width(&baseline) - 12.0;
+    canvas.text(MARGIN, top + 16.0, &fit(&name, LABEL.size, true, room), &LABEL.bold());
+    canvas.text(right, top + 16.0, &baseline, &SMALL.color(MUTED).end());
+    let rows = ROW.rows(canvas, top + 44.0, others.len());
     let mut axis = Axis::spanning(min / size, max / size, 5, "");
     axis.title =
         format!("difference{}", if unit.is_empty() { String::new() } else { format!(" ({})", unit.trim()) });
-    let chart = Chart { rect, x: axis, y: Axis::unlabelled(1.0) };
+    let chart = Chart { rect: rows.rect, x: axis, y: Axis::unlabelled(1.0) };
     chart.grid(canvas);
     direction(canvas, &chart, metric.better);
     chart.vertical_rule(canvas, 0.0, Paint::line(INK, 1.6));
     for (row, (label, policy)) in others.iter().enumerate() {
-        let y = rect.y + ROW_HEIGHT * (row as f64 + 0.5);
-        canvas.text(MARGIN, y + 5.0, label, &SMALL);
+        let y = rows.middle(row);
         interval(canvas, &chart, metric.better, policy, (y, size));
         let share = if base == 0.0 {
             String::new()
@@ -99,8 +103,12 @@ fn panel(
         };
         let difference = difference_with_interval(policy.difference / size, policy.ci95 / size, input.worlds);
         let numbers = format!("{}{unit}{share}", difference.replace('-', "−"));
-        canvas.text(rect.right() + 18.0, y + 5.0, &fit(&numbers, SMALL.size, false, NUMBERS - 14.0), &SMALL);
-        wins(canvas, metric.better, policy, input.worlds, y);
+        if canvas.is_phone() {
+            rows.write(canvas, row, (label, SMALL), (&numbers, SMALL.color(MUTED)), right);
+        } else {
+            rows.write(canvas, row, (label, SMALL), (&numbers, SMALL), right - WINS - 10.0);
+            wins(canvas, metric.better, policy, input.worlds, y);
+        }
     }
     chart.x_axis(canvas) + 14.0
 }
@@ -157,9 +165,7 @@ fn direction(canvas: &mut Canvas, chart: &Chart, better: Better) {
 
 /// Draws a bar of the runs in which the candidate was below the baseline (from the left) and above it (from the right).
 fn wins(canvas: &mut Canvas, better: Better, policy: &ComparedPolicy, worlds: u64, y: f64) {
-    let left = MARGIN + LABELS + CHART + NUMBERS + 10.0;
-    let room = WIDTH - MARGIN - left;
-    let bar = Rect::new(left, y - 13.0, room, 12.0);
+    let bar = Rect::new(canvas.width() - MARGIN - WINS, y - 13.0, WINS, 12.0);
     canvas.rect(bar, &Paint::solid(Color(0xe7eaee)));
     let good = Fill::Solid(Color(0x8fd0bb));
     let bad = Fill::Hatched(Hatch::Rising, VERMILLION, Color(0xfbd9bf));
@@ -176,7 +182,7 @@ fn wins(canvas: &mut Canvas, better: Better, policy: &ComparedPolicy, worlds: u6
         chart.bar(canvas, [(0.0, 0.0), (policy.smaller as f64, 1.0)], Paint::filled(smaller));
         chart.bar(canvas, [(runs - policy.greater as f64, 0.0), (runs, 1.0)], Paint::filled(greater));
     });
-    let look = crate::draw::canvas::Type { size: 14.0, ..SMALL.color(MUTED) };
+    let look = SMALL.color(MUTED);
     canvas.text(bar.x, y + 13.0, &format!("{} less", whole(policy.smaller)), &look);
     canvas.text(bar.right(), y + 13.0, &format!("{} more", whole(policy.greater)), &look.end());
 }
@@ -185,7 +191,7 @@ fn wins(canvas: &mut Canvas, better: Better, policy: &ComparedPolicy, worlds: u6
 mod tests {
     use checks::metric::descriptor::Better;
 
-    use super::{Paging, is_gain, sheets};
+    use super::{Layout, is_gain, sheets};
     use crate::data::comparison::{ComparedMetric, ComparedPolicy, Comparison, METRICS_MAX};
 
     fn sample() -> Comparison {
@@ -208,9 +214,7 @@ mod tests {
                 better: Better::Less,
                 policies: vec![policy(&[10.0, 10.0], 0.0, 0.0, 1.0), policy(&[8.0, 8.0], -2.0, 0.1, 0.001)],
             }],
-            conclusions: Vec::new(),
             origin: String::new(),
-            replay: String::new(),
             phases: None,
         }
     }
@@ -229,19 +233,19 @@ mod tests {
         let mut input = sample();
         let overall = input.metrics[0].clone();
         input.metrics[0].name = "latency_c2_ms_p50".into();
-        assert!(!sheets(&input, Paging::Whole)[0].contains("no metric differs"));
+        assert!(!sheets(&input, Layout::Page)[0].contains("no metric differs"));
         input.metrics.extend(vec![overall; METRICS_MAX]);
         assert_eq!(input.shown().count(), METRICS_MAX);
     }
 
     #[test]
     fn the_picture_tells_its_numbers() {
-        let svg = sheets(&sample(), Paging::Whole).remove(0);
+        let svg = sheets(&sample(), Layout::Page).remove(0);
         for part in ["b &amp; c", "← better", "−2.00 ± 0.10", "2 less", "baseline 10"] {
             assert!(svg.contains(part), "{part}");
         }
         let mut empty = sample();
         empty.metrics.clear();
-        assert!(sheets(&empty, Paging::Whole)[0].contains("no metric differs"));
+        assert!(sheets(&empty, Layout::Page)[0].contains("no metric differs"));
     }
 }

@@ -11,25 +11,25 @@ use crate::draw::canvas::{Canvas, Paint, Rect};
 use crate::draw::chart::Chart;
 use crate::draw::distinct::fit_distinct;
 use crate::draw::heading::heading;
+use crate::draw::labels::LabelLayout;
 use crate::draw::number::{short, unit_suffix};
-use crate::draw::sheets::{Paging, Sheets};
-use crate::draw::style::{Color, INK, LABEL, MARGIN, MUTED, ORANGE, PAPER, SMALL, WIDTH};
+use crate::draw::sheets::Sheets;
+use crate::draw::style::{Color, INK, LABEL, Layout, MARGIN, MUTED, ORANGE, PAPER, SMALL};
 use crate::draw::text::fit;
 
-const LEFT: f64 = 150.0;
 const ROW: f64 = 36.0;
 const ROWS_HEIGHT_MAX: f64 = 420.0;
 const METRICS_MAX: usize = 6;
 const LEVELS_MAX: usize = 24;
 
 /// Draws a heat map of each metric over the first two parameters, if there are two.
-pub(crate) fn sheets(input: &Sweep, paging: Paging) -> Vec<String> {
+pub(crate) fn sheets(input: &Sweep, layout: Layout) -> Vec<String> {
     let [x, y, ..] = input.parameters.as_slice() else { return Vec::new() };
     let best = if input.best.is_some() { " · outlined: the best point" } else { "" };
     let others = if input.parameters.len() > 2 { ", mean over the other parameters" } else { "" };
     let subtitle = format!("each metric over {} and {}{others}{best}", x.path, y.path);
     let head = |canvas: &mut Canvas| heading(canvas, "heatmap", &input.title, &subtitle) + 10.0;
-    let mut sheets = Sheets::new("heatmap", WIDTH, paging, &head);
+    let mut sheets = Sheets::new("heatmap", layout, &head);
     let panel = if input.grid { cells } else { dots };
     for (index, name) in input.metrics.iter().enumerate().take(METRICS_MAX) {
         sheets.add(&|canvas, top| panel(canvas, input, index, name, top));
@@ -44,6 +44,11 @@ pub fn shade(share: f64) -> Color {
     let mix =
         |from: u32, to: u32| (f64::from(from) + (f64::from(to) - f64::from(from)) * share).round() as u32;
     Color(mix(0xee, 0x0b) << 16 | mix(0xf4, 0x3c) << 8 | mix(0xfa, 0x73))
+}
+
+/// Returns the x coordinate at which a map begins.
+fn left_edge(canvas: &Canvas) -> f64 {
+    MARGIN + if canvas.is_phone() { 84.0 } else { 150.0 }
 }
 
 fn text_color(share: f64) -> Color {
@@ -86,15 +91,15 @@ fn cells(canvas: &mut Canvas, input: &Sweep, index: usize, name: &str, top: f64)
         .collect();
     let (min, max) = bounds(table.iter().flatten().copied());
     let (unit, size) = title(canvas, name, min.abs().max(max.abs()), top);
-    let wide = ((WIDTH - 2.0 * MARGIN - LEFT) / columns.len().max(1) as f64).min(150.0);
-    let (left, up) = (MARGIN + LEFT, top + 28.0);
+    let (left, up) = (left_edge(canvas), top + 28.0);
+    let wide = ((canvas.width() - MARGIN - left) / columns.len().max(1) as f64).min(150.0);
     let bottom = up + ROWS_HEIGHT_MAX.min(ROW * rows.len() as f64);
     let axis = |levels: &[(f64, String)], padding: f64| {
         let labels: Vec<String> = levels.iter().map(|(_, level)| level.clone()).collect();
         Axis::categories(fit_distinct(&labels, SMALL, padding).into_iter())
     };
     let rect = Rect::new(left, up, wide * columns.len() as f64, bottom - up);
-    let chart = Chart { rect, x: axis(&columns, wide - 9.0), y: axis(&rows, LEFT - 30.0) };
+    let chart = Chart { rect, x: axis(&columns, wide - 9.0), y: axis(&rows, left - MARGIN - 30.0) };
     let (x_pixel, y_pixel) = chart.pixel_size();
     let best = input.best.map(|best| &input.points[best].values);
     for (r, (_, row)) in rows.iter().enumerate() {
@@ -109,7 +114,9 @@ fn cells(canvas: &mut Canvas, input: &Sweep, index: usize, name: &str, top: f64)
             canvas.with_tooltip(&format!("{column}, {row}: {}{unit}", short(value / size)), |canvas| {
                 chart.bar(canvas, cell(1.0), paint)
             });
-            let text = fit(&short(value / size), SMALL.size, false, wide - 6.0);
+            // A part of a number would mislead.
+            let text =
+                Some(short(value / size)).filter(|text| SMALL.width(text) < wide - 4.0).unwrap_or_default();
             canvas.text(chart.at_x(x), chart.at_y(y) + 5.0, &text, &SMALL.middle().color(text_color(share)));
             if best.is_some_and(|values| values[0] == *column && values[1] == *row) {
                 chart.bar(canvas, cell(2.5), Paint::line(ORANGE, 3.5));
@@ -125,7 +132,7 @@ fn cells(canvas: &mut Canvas, input: &Sweep, index: usize, name: &str, top: f64)
 /// Labels the axes with the two parameter names.
 fn axis_titles(canvas: &mut Canvas, input: &Sweep, (left, wide): (f64, f64), (up, bottom): (f64, f64)) {
     let muted = LABEL.color(MUTED);
-    let x = fit(&input.parameters[0].path, LABEL.size, false, WIDTH - left - MARGIN);
+    let x = fit(&input.parameters[0].path, LABEL.size, false, canvas.width() - left - MARGIN);
     canvas.text((left + wide / 2.0).max(left + muted.width(&x) / 2.0), bottom + 40.0, &x, &muted.middle());
     let last = input.parameters[1].path.rsplit('.').next().unwrap_or_default();
     canvas.text_upwards(
@@ -163,13 +170,15 @@ fn axis(points: &[Point], parameter: usize, log: bool) -> Axis {
 fn dots(canvas: &mut Canvas, input: &Sweep, index: usize, name: &str, top: f64) -> f64 {
     let (min, max) = bounds(input.points.iter().map(|p| p.means[index].0));
     let (unit, size) = title(canvas, name, min.abs().max(max.abs()), top);
-    let rect = Rect::new(MARGIN + LEFT, top + 32.0, WIDTH - 2.0 * MARGIN - LEFT - 20.0, 300.0);
+    let left = left_edge(canvas);
+    let rect = Rect::new(left, top + 40.0, canvas.width() - MARGIN - left - 20.0, 300.0);
     let chart = Chart {
         rect,
         x: axis(&input.points, 0, input.parameters[0].log),
         y: axis(&input.points, 1, input.parameters[1].log),
     };
     chart.grid(canvas);
+    let mut taken = LabelLayout::default();
     for (i, point) in input.points.iter().enumerate() {
         let value = point.means[index].0;
         if !value.is_finite() {
@@ -181,7 +190,12 @@ fn dots(canvas: &mut Canvas, input: &Sweep, index: usize, name: &str, top: f64) 
             let edge = if input.best == Some(i) { (ORANGE, 4.0) } else { (INK, 1.0) };
             chart.dot(canvas, at, 9.0, Paint::solid(shade(share)).outlined(edge.0, edge.1));
         });
-        canvas.text(chart.at_x(at.0), chart.at_y(at.1) - 12.0, &short(value / size), &SMALL.middle().halo());
+        let (x, y, text, look) =
+            (chart.at_x(at.0), chart.at_y(at.1) - 12.0, short(value / size), SMALL.middle().halo());
+        if taken.hits(&look.extent(x, y, &text)) == 0 {
+            taken.add(look.extent(x, y, &text));
+            canvas.text(x, y, &text, &look);
+        }
     }
     chart.x_axis(canvas);
     chart.y_axis(canvas);

@@ -5,15 +5,15 @@ use crate::draw::axis::Axis;
 use crate::draw::canvas::{Canvas, Paint, Rect};
 use crate::draw::chart::Chart;
 use crate::draw::heading::{LegendEntry, draw_legend, heading};
-use crate::draw::sheets::{Paging, Sheets};
-use crate::draw::style::{BLUE, GREEN, INK, MARGIN, ORANGE, VERMILLION, WIDTH};
+use crate::draw::sheets::Sheets;
+use crate::draw::style::{BLUE, GREEN, INK, Layout, MARGIN, ORANGE, VERMILLION};
 
 const LEFT: f64 = 104.0;
 const LATENCY_HEIGHT: f64 = 240.0;
 const AVAILABILITY_HEIGHT: f64 = 130.0;
 
 #[must_use]
-pub(crate) fn load_curve(report: &CapacityReport) -> Vec<String> {
+pub(crate) fn load_curve(report: &CapacityReport, layout: Layout) -> Vec<String> {
     let summary = "One trial of the healthy system at each load.";
     let keys = [(ORANGE, "p99"), (BLUE, "median"), (INK, "capacity")].into_iter();
     let keys: Vec<LegendEntry> = keys
@@ -24,7 +24,7 @@ pub(crate) fn load_curve(report: &CapacityReport) -> Vec<String> {
         let top = heading(canvas, "latency over load", &report.scenario, summary) + 8.0;
         draw_legend(canvas, LEFT, top, &keys) + 16.0
     };
-    let mut sheets = Sheets::new("load", WIDTH, Paging::Slides, &head);
+    let mut sheets = Sheets::new("load", layout, &head);
     sheets.add(&|canvas, top| panels(canvas, report, top));
     sheets.finish(&format!("Latency of {} over its load", report.scenario), summary)
 }
@@ -55,7 +55,7 @@ fn panels(canvas: &mut Canvas, report: &CapacityReport, top: f64) -> f64 {
 /// Draws a panel's grid, its axis and the capacities.
 fn frame(canvas: &mut Canvas, report: &CapacityReport, top: f64, height: f64, y: Axis) -> Chart {
     let x = Axis::from_zero(report.curve.last().map_or(1.0, |last| last.load), 8, "operations per second");
-    let chart = Chart { rect: Rect::new(LEFT, top, WIDTH - LEFT - MARGIN - 14.0, height), x, y };
+    let chart = Chart { rect: Rect::new(LEFT, top, canvas.width() - LEFT - MARGIN - 14.0, height), x, y };
     chart.grid(canvas);
     chart.y_axis(canvas);
     for (load, color) in

@@ -10,6 +10,7 @@ pub(crate) mod heatmap;
 pub(crate) mod load_curve;
 pub(crate) mod pareto;
 pub(crate) mod phases;
+mod rows;
 pub(crate) mod sensitivity;
 pub(crate) mod stability;
 pub(crate) mod validation;

@@ -10,13 +10,13 @@ use crate::draw::distinct::fit_distinct;
 use crate::draw::heading::heading;
 use crate::draw::labels::LabelLayout;
 use crate::draw::number::unit_of;
-use crate::draw::style::{BLUE, Color, GRID, INK, MARGIN, MUTED, ORANGE, PAPER, SMALL, WIDTH};
+use crate::draw::style::{BLUE, Color, GRID, INK, Layout, MARGIN, MUTED, ORANGE, PAPER, SMALL};
 
 /// Draws the Pareto chart. Returns `None` if the sweep did not request one.
 #[must_use]
-pub fn pareto(input: &Sweep) -> Option<String> {
+pub fn pareto(input: &Sweep, layout: Layout) -> Option<String> {
     let [(a, a_less), (b, b_less)] = input.pareto?;
-    let mut canvas = Canvas::new("pareto", WIDTH);
+    let mut canvas = Canvas::new("pareto", layout.width());
     let better = |less| if less { "less" } else { "more" };
     let subtitle = format!(
         "{} on the front (filled): no other point is better in both · better: {} of {}, {} of {} · crosses: 95% intervals · pale: breaks a bound",
@@ -27,7 +27,7 @@ pub fn pareto(input: &Sweep) -> Option<String> {
         input.metrics[b]
     );
     let top = heading(&mut canvas, "Pareto front", &input.title, &subtitle) + 20.0;
-    let rect = Rect::new(MARGIN + 90.0, top, WIDTH - 2.0 * MARGIN - 110.0, 420.0);
+    let rect = Rect::new(MARGIN + 90.0, top, canvas.width() - 2.0 * MARGIN - 110.0, 420.0);
     let (x, x_size) = axis(input, a);
     let (y, y_size) = axis(input, b);
     let chart = Chart { rect, x, y };
@@ -88,14 +88,16 @@ pub fn pareto(input: &Sweep) -> Option<String> {
 /// Labels the points on the Pareto front, where the text fits.
 fn labels(canvas: &mut Canvas, input: &Sweep, taken: &mut LabelLayout, at: impl Fn(usize) -> (f64, f64)) {
     let labels: Vec<String> = input.front.iter().map(|index| input.points[*index].label.clone()).collect();
-    for (index, text) in input.front.iter().zip(fit_distinct(&labels, SMALL, 380.0)) {
+    for (index, text) in
+        input.front.iter().zip(fit_distinct(&labels, SMALL, (canvas.width() / 2.0).min(380.0)))
+    {
         let (x, y) = at(*index);
         let look = SMALL.color(Color(INK.0)).halo();
         let spots =
             [(12.0, -10.0, look), (-12.0, -10.0, look.end()), (12.0, 20.0, look), (-12.0, 20.0, look.end())];
         for (dx, dy, look) in spots {
             let extent = look.extent(x + dx, y + dy, &text);
-            if taken.hits(&extent) == 0 && extent.x > MARGIN && extent.right() < WIDTH - MARGIN {
+            if taken.hits(&extent) == 0 && extent.x > MARGIN && extent.right() < canvas.width() - MARGIN {
                 canvas.text(x + dx, y + dy, &text, &look);
                 taken.add(extent);
                 break;

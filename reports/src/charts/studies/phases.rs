@@ -8,11 +8,11 @@ use crate::draw::axis::Axis;
 use crate::draw::canvas::{Canvas, Paint, Rect};
 use crate::draw::chart::Chart;
 use crate::draw::heading::{LegendEntry, draw_legend, heading};
-use crate::draw::sheets::{ASPECT, Paging, Sheets};
+use crate::draw::labels::LabelLayout;
+use crate::draw::sheets::{ASPECT, Sheets};
 use crate::draw::style::{
-    BLUE, GREEN, INK, LABEL, LANE_BG, MARGIN, MUTED, ORANGE, PLUM, SKY, SLIDE_WIDTH, SMALL, VERMILLION, WIDTH,
+    BLUE, GREEN, INK, LABEL, LANE_BG, Layout, MARGIN, MUTED, ORANGE, PLUM, SKY, SMALL, VERMILLION,
 };
-use crate::draw::text::fit;
 
 const COLUMNS: usize = 2;
 const GAP: f64 = 40.0;
@@ -20,18 +20,9 @@ const PANEL: f64 = 190.0;
 const PANEL_MIN: f64 = 120.0;
 const COLORS: [crate::draw::style::Color; 6] = [BLUE, ORANGE, GREEN, PLUM, SKY, VERMILLION];
 
-/// Draws the chart of all measures.
-pub(crate) fn sheets(table: &PhaseTable) -> Vec<String> {
-    render(table, WIDTH, COLUMNS, Paging::Slides)
-}
-
-/// Draws the chart at slide width. A single measure's name becomes the title.
-#[must_use]
-pub fn slide(table: &PhaseTable) -> String {
-    render(table, SLIDE_WIDTH, 1, Paging::Whole).remove(0)
-}
-
-fn render(table: &PhaseTable, canvas_width: f64, columns: usize, paging: Paging) -> Vec<String> {
+/// Draws the chart of all measures. A single measure's name becomes the title.
+pub(crate) fn sheets(table: &PhaseTable, layout: Layout) -> Vec<String> {
+    let (canvas_width, columns) = (layout.width(), if layout == Layout::Page { COLUMNS } else { 1 });
     let title = match table.measures.as_slice() {
         [only] => only.name.clone(),
         _ => table.systems.join("  ·  "),
@@ -51,7 +42,7 @@ fn render(table: &PhaseTable, canvas_width: f64, columns: usize, paging: Paging)
         let top = heading(canvas, phases, &title, &subtitle) + 8.0;
         draw_legend(canvas, MARGIN, top, &legend) + 6.0
     };
-    let mut sheets = Sheets::new("phases", canvas_width, paging, &head);
+    let mut sheets = Sheets::new("phases", layout, &head);
     let width = (canvas_width - 2.0 * MARGIN - GAP * (columns as f64 - 1.0)) / columns as f64;
     for row in table.measures.chunks(columns) {
         sheets.add(&|canvas, top| {
@@ -80,7 +71,7 @@ fn paint(system: usize) -> Paint {
 /// Draws one measure's panel, with a group of bars for each phase.
 fn panel(canvas: &mut Canvas, table: &PhaseTable, measure: &Measure, rect: Rect) {
     canvas.text(rect.x, rect.y + 14.0, &measure.name, &LABEL.bold());
-    let (top, bottom) = (rect.y + 46.0, rect.bottom() - 24.0);
+    let (top, bottom) = (rect.y + 56.0, rect.bottom() - 24.0);
     let all = measure.values.iter().flatten().flatten();
     let greatest = all.map(|item| item.mean + item.ci95).fold(0.0_f64, f64::max);
     let greatest = match measure.unit {
@@ -93,6 +84,8 @@ fn panel(canvas: &mut Canvas, table: &PhaseTable, measure: &Measure, rect: Rect)
     let (x_pixel, y_pixel) = chart.pixel_size();
     let systems = table.systems.len().max(1) as f64;
     let step = ((1.0 - 24.0 * x_pixel) / systems).min(90.0 * x_pixel);
+    let mut taken = LabelLayout::default();
+    taken.add(LABEL.bold().extent(rect.x, rect.y + 14.0, &measure.name));
     for (p, phase) in table.phases.iter().enumerate() {
         let (center, half) = (p as f64 + 0.5, 0.5 - 4.0 * x_pixel);
         ground.bar(canvas, [(center - half, 0.0), (center + half, 1.0)], Paint::solid(LANE_BG));
@@ -112,8 +105,14 @@ fn panel(canvas: &mut Canvas, table: &PhaseTable, measure: &Measure, rect: Rect)
                     let whisker = Paint::solid(INK).outlined(INK, 1.2);
                     chart.y_error_bar(canvas, x, [mean - ci95, mean, mean + ci95], 3.0, whisker);
                 }
-                let label = fit(&shown, SMALL.size, false, step / x_pixel + 14.0);
-                canvas.text(chart.at_x(x), chart.at_y(mean + ci95) - 5.0, &label, &SMALL.middle());
+                // A label rises above its neighbour's, if they are too wide to stand side by side.
+                let (x, look) = (chart.at_x(x), SMALL.middle().halo());
+                let heights = [5.0, 21.0].map(|above| chart.at_y(mean + ci95) - above);
+                let is_free = |y: &f64| taken.hits(&look.extent(x, *y, &shown)) == 0;
+                if let Some(y) = heights.into_iter().find(is_free) {
+                    taken.add(look.extent(x, y, &shown));
+                    canvas.text(x, y, &shown, &look);
+                }
             });
         }
     }
@@ -139,7 +138,7 @@ fn description(table: &PhaseTable) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::{Mean, Measure, PhaseTable, Unit, sheets};
+    use super::{Layout, Mean, Measure, PhaseTable, Unit, sheets};
 
     #[test]
     fn every_number_is_on_the_page_and_a_gap_is_shown_as_one() {
@@ -161,7 +160,7 @@ mod tests {
             ],
             seeds: 100,
         };
-        let svg = sheets(&table).remove(0);
+        let svg = sheets(&table, Layout::Page).remove(0);
         for shown in ["61.3%", "99.987%", "0.00%", "4.25 ms", "1,234 ms", ">–<", "100 seeds"] {
             assert!(svg.contains(shown), "{shown}");
         }

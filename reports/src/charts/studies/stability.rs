@@ -9,9 +9,10 @@ use crate::draw::axis::Axis;
 use crate::draw::canvas::{Canvas, Fill, Hatch, Paint, Rect};
 use crate::draw::chart::Chart;
 use crate::draw::heading::{LegendEntry, draw_legend, heading};
+use crate::draw::labels::LabelLayout;
 use crate::draw::number::duration;
 use crate::draw::style::{
-    BLUE, Color, GREEN, INK, LABEL, MARGIN, MUTED, PAPER, SERIES, SMALL, VERMILLION, WIDTH,
+    BLUE, Color, GREEN, INK, LABEL, Layout, MARGIN, MUTED, PAPER, SERIES, SMALL, VERMILLION,
 };
 use crate::draw::text::fit;
 
@@ -21,8 +22,8 @@ const OVERLOADED: Fill = Fill::Solid(Color(0xb9c2cb));
 const BAND: f64 = 26.0;
 
 #[must_use]
-pub fn stability(input: &Stability) -> String {
-    let mut canvas = Canvas::new("stability", WIDTH);
+pub fn stability(input: &Stability, layout: Layout) -> String {
+    let mut canvas = Canvas::new("stability", layout.width());
     let subtitle = format!(
         "{} · columns: the load · upwards: how long the trigger lasts (logarithmic) · recovered where {}",
         input.trigger, input.recovered
@@ -36,14 +37,15 @@ pub fn stability(input: &Stability) -> String {
     let legend: Vec<LegendEntry> =
         legend.into_iter().map(|(paint, word)| LegendEntry { paint, word: word.into() }).collect();
     let top = draw_legend(&mut canvas, MARGIN, top, &legend) + 14.0 + BAND;
-    let rect = Rect::new(MARGIN + 90.0, top, WIDTH - 2.0 * MARGIN - 110.0, 380.0);
+    let rect = Rect::new(MARGIN + 90.0, top, canvas.width() - 2.0 * MARGIN - 110.0, 380.0);
     let y = Axis::log_durations(input.shortest_ns, input.longest_ns, "trigger lasts");
     let wide = rect.w / input.loads.len().max(1) as f64;
     let labels = input.loads.iter().map(|load| fit(&load.label, SMALL.size, false, wide - 9.0));
     let x = Axis { title: fit(&input.load, LABEL.size, false, rect.w), ..Axis::categories(labels) };
     let chart = Chart { rect, x, y };
+    let mut taken = LabelLayout::default();
     for (i, load) in input.loads.iter().enumerate() {
-        draw_column(&mut canvas, &chart, input, i);
+        draw_column(&mut canvas, &chart, (input, i), &mut taken);
         let left = chart.at_x(i as f64) + 1.0;
         region(&mut canvas, &load.region, Rect::new(left, rect.y - BAND, wide - 2.0, BAND - 4.0));
     }
@@ -66,7 +68,12 @@ fn region(canvas: &mut Canvas, word: &str, rect: Rect) {
 
 /// Draws one load's column. For each trigger size, shades the trigger durations from which the system recovers and
 /// those from which it does not, and brackets the threshold between them.
-fn draw_column(canvas: &mut Canvas, chart: &Chart, input: &Stability, load: usize) {
+fn draw_column(
+    canvas: &mut Canvas,
+    chart: &Chart,
+    (input, load): (&Stability, usize),
+    taken: &mut LabelLayout,
+) {
     let sizes = &input.loads[load].sizes;
     let pixel = chart.pixel_size().0;
     let (left, width) = (load as f64 + pixel, 1.0 - 2.0 * pixel);
@@ -97,11 +104,11 @@ fn draw_column(canvas: &mut Canvas, chart: &Chart, input: &Stability, load: usiz
             text = format!("{size}: {text}");
         }
         let up = if i % 2 == 0 && y - 24.0 > chart.rect.y { y - 8.0 } else { y + 24.0 };
-        canvas.text(
-            chart.at_x(x),
-            up,
-            &fit(&text, SMALL.size, false, width / pixel),
-            &SMALL.middle().color(INK).halo(),
-        );
+        let look = SMALL.middle().color(INK).halo();
+        let extent = look.extent(chart.at_x(x), up, &text);
+        if taken.hits(&extent) == 0 && extent.right() < canvas.width() {
+            taken.add(extent);
+            canvas.text(chart.at_x(x), up, &text, &look);
+        }
     }
 }

@@ -5,16 +5,16 @@ use crate::draw::axis::Axis;
 use crate::draw::canvas::{Canvas, Paint, Rect};
 use crate::draw::chart::{Chart, Stroke};
 use crate::draw::heading::{LegendEntry, draw_legend, heading};
-use crate::draw::sheets::{Paging, Sheets};
-use crate::draw::style::{LABEL, MARGIN, SERIES, WIDTH};
+use crate::draw::sheets::Sheets;
+use crate::draw::style::{LABEL, Layout, MARGIN, SERIES};
 use crate::draw::text::fit;
 
 const PANELS_MAX: usize = 24;
 const LEFT: f64 = 104.0;
 
 #[must_use]
-pub(crate) fn validation(report: &ValidationReport) -> Vec<String> {
-    let summary = report.sentences.first().map_or("", String::as_str);
+pub(crate) fn validation(report: &ValidationReport, layout: Layout) -> Vec<String> {
+    let summary = &report.headline;
     let key =
         |(word, (color, _)): (&str, (_, &str))| LegendEntry { paint: Paint::solid(color), word: word.into() };
     let keys: Vec<LegendEntry> = ["observed", "predicted"].into_iter().zip(SERIES).map(key).collect();
@@ -22,7 +22,7 @@ pub(crate) fn validation(report: &ValidationReport) -> Vec<String> {
         let top = heading(canvas, "observed and predicted latency", &report.scenario, summary) + 8.0;
         draw_legend(canvas, LEFT, top, &keys)
     };
-    let mut sheets = Sheets::new("validation", WIDTH, Paging::Slides, &head);
+    let mut sheets = Sheets::new("validation", layout, &head);
     for route in report.routes.iter().filter(|route| !route.observed.is_empty()).take(PANELS_MAX) {
         sheets.add(&|canvas, top| panel(canvas, route, top));
     }
@@ -31,7 +31,7 @@ pub(crate) fn validation(report: &ValidationReport) -> Vec<String> {
 
 /// Draws one route below `top`, and returns the y coordinate below it.
 fn panel(canvas: &mut Canvas, route: &RouteCurves, top: f64) -> f64 {
-    let width = WIDTH - LEFT - MARGIN - 14.0;
+    let width = canvas.width() - LEFT - MARGIN - 14.0;
     canvas.text(LEFT, top + 28.0, &fit(&route.route, LABEL.size, true, width), &LABEL.bold());
     let y = Axis::nines(route.requests.min(10_000) as usize, "share within");
     let shown = |curve: &[(f64, f64)]| -> Vec<(f64, f64)> {

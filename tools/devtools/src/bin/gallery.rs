@@ -125,7 +125,7 @@ fn main() {
     for (name, input) in made::explorations() {
         reports::pages::write_studies::write_exploration(
             &input,
-            &reports::data::Doubts::NONE,
+            &reports::data::answer::Answer::default(),
             &folder.join(name),
         )
         .expect("a folder to write to");

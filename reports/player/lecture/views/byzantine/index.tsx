@@ -6,11 +6,11 @@ import { Facts } from '../../facts.ts';
 import { messageName } from '../../messages.tsx';
 import { nodePeers } from '../../places.ts';
 import type { Flight } from '../../run.ts';
-import type { Box, ClusterProps, Frame, Setting, View } from '../../view.ts';
+import type { Box, ClusterProps, Frame, Setting, Size, View } from '../../view.ts';
 import { BEHAVIORS, KIND, type Sizes } from './facts.ts';
 import { Ledger } from './ledger.ts';
 import { stepsOf, type Told } from './steps.ts';
-import { Table, tableSize } from './table.tsx';
+import { SCALE_MIN, Table, tableSize } from './table.tsx';
 
 /** Each request has a letter. A longer run gets the grid of logs. */
 const REQUESTS_MAX = 26;
@@ -28,6 +28,7 @@ export const byzantine: View = {
     const steps = stepsOf(ledger);
     return {
       picture: (frame) => <Picture ledger={ledger} steps={steps} frame={frame} />,
+      sizeIn: (room) => sizeIn(ledger, room),
       steps,
       replaces: ['operation', 'answer', 'retry', 'leader', 'role', 'mark'],
       settings: settingsOf(sizes),
@@ -54,16 +55,29 @@ function settingsOf({ path, replicas, replicas_min, quorum, replies, liars }: Si
   return [...settings, { label: 'Fault', path: `${path}.byzantine`, value: list(), choices }];
 }
 
+const isWide = ({ width, height }: Size) => width > height * 1.25;
+
+/** The shares of the picture's width and height that the table may take. */
+function sharesOf({ replicas }: Ledger, room: Size): [number, number] {
+  const isLarge = replicas.length > ROOMY_MAX;
+  return isWide(room) ? [isLarge ? 0.62 : 0.52, 1] : [1, 0.5];
+}
+
+function sizeIn(ledger: Ledger, room: Size): Size {
+  const [{ width, height }, [across, down]] = [tableSize(ledger), sharesOf(ledger, room)];
+  return {
+    width: Math.max(room.width, (width * SCALE_MIN) / across),
+    height: Math.max(room.height, (height * SCALE_MIN) / down),
+  };
+}
+
 /** Divides the picture between the cluster and the table. */
 function layout(ledger: Ledger, { box, em }: Frame): { cluster: Box; table: Box } {
-  const [size, isWide] = [tableSize(ledger), box.width > box.height * 1.25];
-  const [across, down] = isWide
-    ? [ledger.replicas.length > ROOMY_MAX ? 0.62 : 0.52, 1]
-    : [1, ledger.replicas.length > ROOMY_MAX ? 0.58 : 0.5];
+  const [size, [across, down]] = [tableSize(ledger), sharesOf(ledger, box)];
   const scale = Math.min((box.width * across) / size.width, (box.height * down) / size.height, em * 1.25);
   const [width, height] = [size.width * scale, size.height * scale];
   const [left, top] = [box.width - width, box.height - height];
-  return isWide
+  return isWide(box)
     ? { cluster: { ...box, width: left - em }, table: { x: box.x + left, y: box.y + top / 2, width, height } }
     : { cluster: { ...box, height: top - em / 2 }, table: { x: box.x + left / 2, y: box.y + top, width, height } };
 }
@@ -89,7 +103,8 @@ function Picture({ ledger, steps, frame }: { ledger: Ledger; steps: Told[]; fram
   const sequence = steps.findLast((own) => own.at <= time && own.sequence)?.sequence ?? 1;
   const backup = ledger.replicas.length > ROOMY_MAX ? '' : 'backup';
   const look: ClusterProps['look'] = (node) => {
-    if (node + 1 === ledger.client) return { note: '', state: 'client' };
+    if (node + 1 === ledger.client)
+      return { note: '', state: 'client', names: ['client', 'c'], fill: 'var(--paper)', ink: 'var(--ink)' };
     const [{ view, primary, is_changing }, behavior] = [ledger.standing(node, event), ledger.behavior(node)];
     const role = is_changing ? `→ view ${view}` : node === primary ? 'primary' : backup;
     if (!behavior) return { note: role };
@@ -114,19 +129,8 @@ function Picture({ ledger, steps, frame }: { ledger: Ledger; steps: Told[]; fram
         look={look}
         message={message}
         isAlarming={(flight) => ledger.content(flight)?.isLie ?? false}
-        decorate={(node, radius) => node + 1 === ledger.client && <Client radius={radius} />}
       />
       {event >= 0 && <Table ledger={ledger} frame={frame} sequence={sequence} box={table} />}
-    </g>
-  );
-}
-
-/** Relabels the library's node, which is the client of the paper. */
-function Client({ radius }: { radius: number }) {
-  return (
-    <g class="b-client">
-      <circle r={radius - 1.5} />
-      <text font-size={radius * 0.6}>client</text>
     </g>
   );
 }

@@ -1,21 +1,26 @@
 // Who told what to whom about one sequence number: a row for each receiver, and a column for each sender.
 
-import { fitted } from '../../text.ts';
+import { clamp } from '../../geometry.ts';
+import { fitted, TEXT_MIN } from '../../text.ts';
 import type { Box, Frame } from '../../view.ts';
 import { type Ledger, resultsOf, type Slot, votesFor } from './ledger.ts';
 
 /** Lengths in the table's own units, in which normal text has the size `EM`. */
 const EM = 20;
-const [CELL, ROW, NAMES, COUNT, LOG, HEAD, FOOT] = [31, 33, 40, 46, 100, 104, 104];
+const [ROW, NAMES, COUNT, HEAD, FOOT] = [33, 40, 46, 104, 104];
+/** The least size of normal text in pixels, at which the small text is still readable. */
+export const SCALE_MIN = TEXT_MIN / 0.8;
 /** The most executed requests in a row, and the number of colours for requests. */
 const LOG_MAX = 3;
 const COLORS = 4;
 
-const blockWidth = ({ replicas }: Ledger) => Math.max(replicas.length, 4) * CELL + COUNT;
+/** The cells of up to seven replicas narrow so that the table fits a phone. */
+const cellOf = ({ replicas }: Ledger) => clamp(375 / (2 * replicas.length + LOG_MAX), 22, 31);
+const blockWidth = (ledger: Ledger) => Math.max(ledger.replicas.length, 4) * cellOf(ledger) + COUNT;
 
 /** The table's size in multiples of the size of its text. */
 export const tableSize = (ledger: Ledger) => ({
-  width: (NAMES + 2 * blockWidth(ledger) + LOG) / EM,
+  width: (NAMES + 2 * blockWidth(ledger) + LOG_MAX * cellOf(ledger) + 7) / EM,
   height: (HEAD + ledger.replicas.length * ROW + FOOT) / EM,
 });
 
@@ -51,14 +56,19 @@ export function Table({ box, ...props }: Props & { box: Box }) {
           </text>
           {index < 2 &&
             ledger.replicas.map((node) => (
-              <text key={node} class={`b-small b-middle ${faultOf(ledger, node)}`} x={(node + 0.5) * CELL} y={90}>
+              <text
+                key={node}
+                class={`b-small b-middle ${faultOf(ledger, node)}`}
+                x={(node + 0.5) * cellOf(ledger)}
+                y={90}
+              >
                 {frame.run.name(node + 1)}
               </text>
             ))}
         </g>
       ))}
       {logColumns(sequence).map((own, index) => (
-        <text key={own} class="b-small b-middle" x={NAMES + 2 * block + (index + 0.5) * CELL} y={90}>
+        <text key={own} class="b-small b-middle" x={NAMES + 2 * block + (index + 0.5) * cellOf(ledger)} y={90}>
           {own}
         </text>
       ))}
@@ -123,7 +133,7 @@ function Votes({ ledger, x, slot, phase, primary }: VotesProps) {
         const look = request === slot.accepted ? 'b-counts' : '';
         return <Cell key={column} {...{ ledger, column, request, look }} isRound={column === primary} />;
       })}
-      <text class={isMet ? 'b-met' : 'b-small'} x={replicas * CELL + 4}>
+      <text class={isMet ? 'b-met' : 'b-small'} x={replicas * cellOf(ledger) + 4}>
         {isMet ? '✓' : count > 0 && `${count}/${quorum}`}
       </text>
     </g>
@@ -139,10 +149,10 @@ interface CellProps {
 }
 
 function Cell({ ledger, column, request, look, isRound }: CellProps) {
-  const half = CELL / 2 - 2;
+  const half = cellOf(ledger) / 2 - 2;
   const state = request === undefined ? 'b-empty' : `${look} b-request-${ledger.requests.indexOf(request) % COLORS}`;
   return (
-    <g class={`b-cell ${state}`} transform={`translate(${(column + 0.5) * CELL} 0)`}>
+    <g class={`b-cell ${state}`} transform={`translate(${(column + 0.5) * cellOf(ledger)} 0)`}>
       <rect x={-half} y={-half} width={2 * half} height={2 * half} rx={isRound ? half : 4} />
       {request !== undefined && <text>{ledger.letter(request)}</text>}
     </g>

@@ -3,11 +3,11 @@
 import './commit.css';
 import { Cluster, roleOf } from '../../cluster.tsx';
 import { Facts } from '../../facts.ts';
-import { around, clamp } from '../../geometry.ts';
+import { around, clamp, stacked } from '../../geometry.ts';
 import { messageName } from '../../messages.tsx';
 import { activeClients, askedNode, NAMED_CLIENTS_MAX } from '../../places.ts';
 import type { Flight } from '../../run.ts';
-import { fitted } from '../../text.ts';
+import { fitted, TEXT_MIN } from '../../text.ts';
 import type { Box, Frame, Point, Setting, View } from '../../view.ts';
 import { type Card, managerCards, serviceCards } from './cards.ts';
 import { Commits, KIND } from './facts.ts';
@@ -29,6 +29,7 @@ export const commit: View = {
     if (commits.isSaga && !commits.isListed) return null;
     return {
       picture: (frame) => <Picture commits={commits} frame={frame} />,
+      sizeIn: (room, em) => stacked(room, 11 * commits.services.length * em),
       steps: stepsOf(commits),
       replaces: commits.isListed ? ['role'] : [],
       settings: settingsOf(commits),
@@ -45,7 +46,7 @@ function settingsOf({ rule, isSaga }: Commits): Setting[] {
 /** The positions of the peers and of their cards. A service's cards are beside it, or above it in a narrow picture. */
 function layout({ coordinators, services }: Commits, clients: number[], { box, em }: Frame) {
   const isWide = box.width > 38 * em;
-  const size = Math.min(em * (isWide ? 0.95 : 0.88), box.height / 22);
+  const size = Math.max(Math.min(em * (isWide ? 0.95 : 0.9), box.height / 22), TEXT_MIN / 0.88);
   const [width, height] = [CARD.width * size, CARD.height * size];
   const radius = clamp(isWide ? box.height / 9.4 : box.height / 6 - 3.4 * em, em, 2.6 * em);
   const count = box.width > 58 * em ? 2 : 1;

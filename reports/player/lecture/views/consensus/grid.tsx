@@ -2,7 +2,7 @@
 
 import { isSandbox } from '../../endless.ts';
 import { clamp } from '../../geometry.ts';
-import { fitted, textWidth } from '../../text.ts';
+import { fitted, readable, TEXT_MIN, textWidth } from '../../text.ts';
 import type { Box, Frame } from '../../view.ts';
 import { columnsOf, divergence } from './columns.ts';
 import type { Entry } from './facts.ts';
@@ -125,7 +125,7 @@ function Name({ sheet, node, x, width }: { sheet: Sheet; node: number; x: number
   return (
     <g class={`c-name c-${isDown ? 'down' : role}${isLiar(frame, source, node) ? ' c-lying' : ''}`}>
       <rect x={x} y={(height - side) / 2} width={width} height={side} rx={side / 2} />
-      <text class="c-centred" x={x + width / 2} y={height / 2} font-size={Math.min(0.95 * em, side * 0.85)}>
+      <text class="c-centred" x={x + width / 2} y={height / 2} font-size={readable(Math.min(0.95 * em, side * 0.85))}>
         {nameOf(run, node)}
       </text>
     </g>
@@ -143,7 +143,7 @@ function Row({ sheet, node }: { sheet: Sheet; node: number }) {
   return (
     <>
       {last < first && first > 1 ? (
-        <text class="c-note" x={x(first)} y={height / 2} font-size={Math.min(0.85 * em, height)}>
+        <text class="c-note" x={x(first)} y={height / 2} font-size={readable(Math.min(0.85 * em, height))}>
           {fitted(
             last > 0 ? `◂ ends at entry ${source.logs.title(last)}${open}` : 'empty',
             0.85 * em,
@@ -195,13 +195,13 @@ function Cell(props: { sheet: Sheet; index: number; kind: string; entry?: Entry;
   const [width, height, term] = [sheet.width - 0.3 * em, sheet.height, entry?.term ?? null];
   const color = TERM_COLORS[((term ?? 1) + TERM_COLORS.length - 1) % TERM_COLORS.length];
   const epoch = `${run.document.epoch} ${term}`;
-  const hasTwoLines = term !== null && !sheet.showsOnlyTerms && height >= 1.75 * em;
+  const hasTwoLines = term !== null && !sheet.showsOnlyTerms && height >= Math.max(1.75 * em, 2.5 * TEXT_MIN);
   // An entry that was just overwritten takes the second line, or else the right half.
   const room = replaced && !hasTwoLines ? width / 2 : width;
   const [left, top] = hasTwoLines ? [0, height * 0.55] : [room, 0];
   const sized = (text: string, size: number) => clamp((room - 6) / textWidth(text, 1), 0.7 * em, size);
-  const size = sized(label ?? '', Math.min(1.15 * em, height * (hasTwoLines ? 0.46 : 0.8)));
-  const small = Math.min(sized(epoch, 0.85 * em), height * 0.4);
+  const size = readable(sized(label ?? '', Math.min(1.15 * em, height * (hasTwoLines ? 0.46 : 0.8))));
+  const [small, smaller] = [readable(Math.min(sized(epoch, 0.85 * em), height * 0.4)), readable(size * 0.9)];
   return (
     <g
       class={`c-cell ${kind}`}
@@ -220,8 +220,8 @@ function Cell(props: { sheet: Sheet; index: number; kind: string; entry?: Entry;
       {replaced && (
         <g class="c-lost" transform={`translate(${left} ${top})`}>
           <rect x={2} y={2} width={room - 4} height={height - top - 4} rx={0.2 * em} fill="var(--paper)" />
-          <text class="c-label c-centred" x={room / 2} y={(height - top) / 2} font-size={size * 0.9}>
-            {fitted(replaced.label, size * 0.9, room - 4)}
+          <text class="c-label c-centred" x={room / 2} y={(height - top) / 2} font-size={smaller}>
+            {fitted(replaced.label, smaller, room - 4)}
           </text>
         </g>
       )}

@@ -2,12 +2,13 @@
 
 import './consensus.css';
 import { isSandbox, sandboxOf } from '../../endless.ts';
+import { stacked } from '../../geometry.ts';
 import type { LecturePage } from '../../page.tsx';
 import type { Run } from '../../run.ts';
 import type { Frame, Scene, View } from '../../view.ts';
 import { factsOf } from './facts.ts';
 import { Grid } from './grid.tsx';
-import { layoutOf } from './layout.ts';
+import { heightOf, layoutOf } from './layout.ts';
 import { logsOf } from './logs.ts';
 import { controlOf, memberMove, memberWords, sparesOf } from './membership.ts';
 import { marksOf, Servers, Signs } from './servers.tsx';
@@ -35,6 +36,7 @@ function scene(run: Run, page: LecturePage): Scene | null {
   };
   return {
     picture,
+    sizeIn: (room, em) => stacked(room, heightOf(logs.members.length - spares.length, spares.length) * em),
     steps,
     replaces,
     followers: source.timers.followers,

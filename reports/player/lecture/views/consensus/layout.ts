@@ -91,12 +91,19 @@ function seated(frame: Frame, seats: Point[], at: Map<number, Point>): Map<numbe
   return new Map([...taken].filter(([, { until }]) => time <= until + stay).map(([seat, { peer }]) => [peer, seat]));
 }
 
+/** The height of the ring above the grid, in em. */
+const RING_HEIGHT = 18;
+
+/** The height in em of a narrow picture whose grid has a row for each of up to nine servers. */
+export const heightOf = (servers: number, spares: number) =>
+  RING_HEIGHT + 1.5 * Math.min(servers, 9) + 5.6 + (spares > 0 ? 2 : 0);
+
 export function layoutOf(frame: Frame, members: number[], unused: number[]): Layout {
   const { run, box, em } = frame;
   const spares = unused.length <= SPARES_MAX && run.nodes <= RING_MAX ? unused : [];
   const servers = members.filter((node) => !spares.includes(node));
   const isWide = box.width > box.height * 1.15;
-  const share = isWide ? box.width * 0.58 : box.height * 0.57;
+  const share = isWide ? box.width * 0.58 : Math.max(Math.min(RING_HEIGHT * em, box.height * 0.6), box.height * 0.5);
   const cluster = isWide ? { ...box, width: share } : { ...box, height: share };
   const grid = isWide
     ? { ...box, x: box.x + share + em, width: box.width - share - em }

@@ -2,7 +2,7 @@
 
 import { clamp } from '../../geometry.ts';
 import { allNodes } from '../../places.ts';
-import { fitted, textWidth } from '../../text.ts';
+import { fitted, readable, textWidth } from '../../text.ts';
 import type { Box, Frame } from '../../view.ts';
 import { isDown } from './facts.ts';
 import { type Belief, beliefOf, type Membership } from './membership.ts';
@@ -45,7 +45,7 @@ export function Matrix({ frame, box, membership }: { frame: Frame; box: Box; mem
     ...(hasTimeouts ? [swatch(em, 'g-timer', 'time until suspicion')] : []),
   ]);
   const believer = (node: number) => `${run.name(node + 1)} thinks`;
-  const size = Math.min(em * 0.9, (box.height - keysHeight) / (run.nodes + 2.3) / 1.15);
+  const size = readable(Math.min(em * 0.9, (box.height - keysHeight) / (run.nodes + 2.3) / 1.15));
   const left = Math.min(Math.max(...nodes.map((node) => textWidth(believer(node), size))) + em / 2, box.width / 3);
   const width = Math.min((box.width - left) / run.nodes, 7 * em);
   const height = Math.min((box.height - keysHeight - 1.5 * size) / (run.nodes + 1.3), 3.4 * em);
@@ -108,7 +108,7 @@ function Cell({ box, size, word, isFalse, left }: CellProps) {
   const gap = Math.min(3, box.height / 10);
   const inner = { x: box.x + gap, y: box.y + gap, width: box.width - 2 * gap, height: box.height - 2 * gap };
   const fitting = Math.min(size, (inner.width - 2 * gap) / textWidth('crashed', 1));
-  const hasWords = fitting >= Math.max(size * 0.75, 10);
+  const hasWords = fitting >= readable(size * 0.75);
   const bar = Math.max(inner.height / 7, 3);
   return (
     <g class={`g-cell g-${word}`}>

@@ -4,7 +4,7 @@ import './gossip.css';
 import type { ComponentChildren } from 'preact';
 import { after, roundStep, tick } from '../../../src/time.js';
 import { between, clamp, distance } from '../../geometry.ts';
-import { fitted, textWidth } from '../../text.ts';
+import { fitted, readable, textWidth } from '../../text.ts';
 import type { Box, Frame, Point } from '../../view.ts';
 import { whole } from './words.ts';
 
@@ -36,11 +36,11 @@ export const inset = (box: Box, top: number, bottom = 0): Box => ({
 export const HEADING = 2.7;
 
 export function Heading({ box, em, title, detail }: { box: Box; em: number; title: string; detail: string }) {
-  const size = (text: string, wanted: number) => Math.min(wanted, box.width / textWidth(text, 1));
+  const size = (text: string, wanted: number) => readable(Math.min(wanted, box.width / textWidth(text, 1)));
   return (
     <>
       <text class="g-title" x={box.x} y={box.y + em * 0.7} font-size={size(title, em * 1.2)}>
-        {title}
+        {fitted(title, size(title, em * 1.2), box.width + 1)}
       </text>
       <text class="g-detail" x={box.x} y={box.y + em * 1.95} font-size={em * 0.85}>
         {fitted(detail, em * 0.78, box.width)}

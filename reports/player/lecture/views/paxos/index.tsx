@@ -3,6 +3,7 @@
 import './paxos.css';
 import { Cluster } from '../../cluster.tsx';
 import { Facts } from '../../facts.ts';
+import { stacked } from '../../geometry.ts';
 import { activeClients, isViewers } from '../../places.ts';
 import type { Flight } from '../../run.ts';
 import { textWidth } from '../../text.ts';
@@ -32,12 +33,13 @@ export const paxos: View = {
       const { cluster, table } = layout(ledger, frame);
       return (
         <g>
-          <Nodes ledger={ledger} frame={frame} box={cluster} />
+          <Nodes ledger={ledger} frame={frame} box={cluster} table={table} />
           {frame.event >= 0 && <Table ledger={ledger} frame={frame} box={table} focus={instances.get(frame.time)} />}
         </g>
       );
     };
-    return { picture, steps, replaces: ['role', 'leader', 'mark'] };
+    const height = heightOf(ledger, 3) + Math.max(20, 3.6 * ledger.acceptors.length);
+    return { picture, sizeIn: (room, em) => stacked(room, height * em), steps, replaces: ['role', 'leader', 'mark'] };
   },
 };
 
@@ -52,7 +54,7 @@ function layout(ledger: Ledger, { box, em }: Frame): { cluster: Box; table: Box 
       table: { ...box, x: box.x + box.width - width - em / 2, width },
     };
   }
-  const height = Math.min(heightOf(ledger, 3) * em, box.height * 0.42);
+  const height = Math.min(heightOf(ledger, 3) * em, box.height * 0.45);
   const table = { x: box.x + em / 2, y: box.y + box.height - height - em / 4, width: box.width - em, height };
   return { cluster: { ...box, height: box.height - height - em / 2 }, table };
 }
@@ -61,10 +63,11 @@ interface Props {
   ledger: Ledger;
   frame: Frame;
   box: Box;
+  table: Box;
 }
 
 /** A single decree: a column for each role. A node has the colour of the value that it proposes, holds or has learned. */
-function Roles({ ledger, frame, box }: Props) {
+function Roles({ ledger, frame, box, table }: Props) {
   const { run, event, em } = frame;
   const { proposers, acceptors, learners } = ledger;
   const [left, right] = [box.x + 3.8 * em, box.x + box.width - 3.2 * em];
@@ -109,14 +112,14 @@ function Roles({ ledger, frame, box }: Props) {
         radius={Math.min(pitch / 3.8, apart / 3, 2.2 * em)}
         links={run.nodes <= LINKED_MAX ? links : []}
         clients={[]}
-        reserved={[{ ...box, height: 1.4 * em }]}
+        reserved={[{ ...box, height: 1.4 * em }, table]}
       />
     </>
   );
 }
 
 /** Multi-Paxos: every server is an acceptor and a learner, and some are proposers too. */
-function Servers({ ledger, frame, box }: Props) {
+function Servers({ ledger, frame, box, table }: Props) {
   const { run, time } = frame;
   const all = activeClients(run);
   const viewers = all.filter((client) => isViewers(run, client));
@@ -130,6 +133,7 @@ function Servers({ ledger, frame, box }: Props) {
       frame={frame}
       box={{ ...box, height: box.height - frame.em }}
       look={look}
+      reserved={[table]}
       decorate={(node, radius) => ledger.timers.arc(frame, node, radius)}
       clients={all.length - viewers.length > CLIENTS_MAX ? viewers : all}
     />

@@ -1,7 +1,7 @@
 // The table of promises, accepted proposals and chosen values.
 
 import { around, clamp } from '../../geometry.ts';
-import { fitted, textWidth } from '../../text.ts';
+import { fitted, readable, TEXT_MIN, textWidth } from '../../text.ts';
 import type { Box, Frame, Point } from '../../view.ts';
 import type { Ledger } from './ledger.ts';
 import { type Cell, contentOf } from './rows.ts';
@@ -19,7 +19,7 @@ export function Table({ ledger, frame, box, focus }: { ledger: Ledger; frame: Fr
   const { run, time, event, step } = frame;
   const acceptors = ledger.acceptors.slice(0, COLUMNS_MAX);
   const wanted = clamp(box.width / (TITLES + 4.3 * (acceptors.length + 1)), 0.85 * frame.em, 1.25 * frame.em);
-  const em = Math.min(wanted, box.height / heightOf(ledger, 3));
+  const em = Math.max(Math.min(wanted, box.height / heightOf(ledger, 3)), TEXT_MIN / 0.85);
   const rowHeight = ledger.isSingle ? LOW : HIGH;
   const count = clamp(Math.floor((box.height / em - heightOf(ledger, 0)) / rowHeight + 0.01), 3, ROWS_MAX);
   const width = (box.width - TITLES * em) / (acceptors.length + 1);
@@ -78,13 +78,13 @@ export function Table({ ledger, frame, box, focus }: { ledger: Ledger; frame: Fr
 
 function Chip({ cell, at, em, width, height }: { cell?: Cell; at: Point; em: number; width: number; height: number }) {
   if (!cell) return null;
-  const room = width - 0.6 * em;
+  const room = width - 0.3 * em;
   return (
     <g class={`px-cell px-${cell.look}`} style={{ color: cell.color }}>
       <title>{cell.lines.join(' ')}</title>
       <rect {...around(at, width - 0.3 * em, (height - 0.35) * em)} rx={em / 4} />
       {cell.lines.map((line, index) => {
-        const size = clamp((room - 1) / textWidth(line, 1), 0.65 * em, 0.9 * em);
+        const size = readable(clamp((room - 0.3 * em) / textWidth(line, 1), 0.65 * em, 0.9 * em));
         return (
           <text key={index} x={at.x} y={at.y + (index - (cell.lines.length - 1) / 2) * em} font-size={size}>
             {fitted(line, size, room)}

@@ -3,7 +3,7 @@
 import './quorum.css';
 import { Cluster, roleOf } from '../../cluster.tsx';
 import { Facts } from '../../facts.ts';
-import { clamp } from '../../geometry.ts';
+import { around, clamp, stacked } from '../../geometry.ts';
 import { messageName } from '../../messages.tsx';
 import { RING_MAX } from '../../places.ts';
 import type { Flight, Run } from '../../run.ts';
@@ -20,6 +20,8 @@ const ROWS_MAX = 4;
 const CHOICES_MAX = 7;
 /** Among more nodes, one area around a quorum would also cover nodes that are not in it. */
 const JOINED_MAX = 6;
+/** The height of the cluster above the table, in em. */
+const CLUSTER_HEIGHT = 19;
 
 export const quorum: View = {
   name: 'quorum',
@@ -29,6 +31,7 @@ export const quorum: View = {
     const rounds = narrated(store);
     return {
       picture: (frame) => <Picture store={store} rounds={rounds} frame={frame} />,
+      sizeIn: (room, em) => stacked(room, (tableHeight(store, Math.min(store.rounds.length, 2)) + CLUSTER_HEIGHT) * em),
       steps: stepsOf(store, rounds),
       replaces: (isShort(run) ? rounds : store.witnesses).length > 0 ? ['operation'] : [],
       settings: store.sizes && settingsOf(store.sizes),
@@ -55,9 +58,9 @@ function settingsOf({ n, r, w }: Sizes): Setting[] {
 /** Divides the picture between the cluster and the table. */
 function layout(store: Store, { box, em }: Frame): { cluster: Box; table: Box; rows: number } {
   const isWide = box.width > box.height * (store.run.nodes > 2 ? 1.25 : 1.6);
-  const room = isWide ? box.height : box.height * 0.46;
+  const room = isWide ? box.height : Math.max(box.height - CLUSTER_HEIGHT * em, box.height * 0.4);
   let rows = Math.min(store.rounds.length, ROWS_MAX);
-  while (rows > 2 && tableHeight(store, rows) * em * 0.9 > room) rows -= 1;
+  while (rows > 2 && tableHeight(store, rows) * em > room + 1) rows -= 1;
   if (isWide) {
     const width = Math.min(box.width * 0.43, 28 * em);
     const table = { x: box.x + box.width - width, y: box.y + em / 2, width: width - em / 2, height: box.height - em };
@@ -110,6 +113,7 @@ function Picture({ store, rounds, frame }: { store: Store; rounds: Round[]; fram
       />
     </>
   );
+  const badge = (node: number, radius: number) => badgeOf(store, moment, frame, node, radius);
   return (
     <g class="q-picture">
       <Cluster
@@ -118,10 +122,15 @@ function Picture({ store, rounds, frame }: { store: Store; rounds: Round[]; fram
         look={look}
         underlay={underlay}
         message={(flight) => (isShown(run, moment, flight) ? messageName(run, flight) : null)}
-        decorate={(node, radius) => run.nodes <= RING_MAX && <Badge {...{ store, moment, frame, node, radius }} />}
+        reserved={event >= 0 ? [table] : []}
+        decoration={(node, radius) => badge(node, radius)?.box}
+        decorate={(node, radius) => {
+          const own = badge(node, radius);
+          return own && <Chip {...own.chip} />;
+        }}
       />
       {moment.followed && (
-        <text class="q-aside" x={table.x + table.width} y={frame.box.y + em * 0.9} font-size={em * 0.75}>
+        <text class="q-aside" x={table.x + table.width} y={frame.box.y + em * 0.9} font-size={em * 0.8}>
           messages of other operations are hidden
         </text>
       )}
@@ -160,20 +169,13 @@ function Halo({
   return <path class={`q-halo ${look}`} d={`M${corners.join(isJoined ? 'L' : 'zM')}z`} stroke-width={2 * radius} />;
 }
 
-interface BadgeProps {
-  store: Store;
-  moment: Moment;
-  frame: Frame;
-  node: number;
-  radius: number;
-}
-
 /** The value that a node stores, on its shoulder. */
-function Badge({ store, moment, frame, node, radius }: BadgeProps) {
+function badgeOf(store: Store, moment: Moment, frame: Frame, node: number, radius: number) {
   const copy = moment.copies.get(node) ?? store.hints(node, moment.key, frame.event)[0];
-  if (!copy) return null;
-  const [text, em] = [valueText(copy), Math.min(frame.em, radius * 0.62)];
+  if (!copy || frame.run.nodes > RING_MAX) return undefined;
+  const [text, em] = [valueText(copy), clamp(radius * 0.62, 10, frame.em)];
   const width = clamp(textWidth(text, em * 1.15) + em * 0.8, em * 1.9, em * 4.5);
   const look = copy.hint_for !== undefined ? 'q-hint' : isOutdated(copy, moment.newest) ? 'q-old' : 'q-new';
-  return <Chip x={radius * 0.55 + width / 2} y={-radius * 0.68} em={em} width={width} look={look} text={text} />;
+  const centre = { x: Math.max(radius * 0.55, 7) + width / 2, y: -Math.max(radius * 0.68, em * 1.3) };
+  return { chip: { ...centre, em, width, look, text }, box: around(centre, width, em * 1.9) };
 }

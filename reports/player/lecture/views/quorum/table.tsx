@@ -1,7 +1,7 @@
 // The table beside the cluster: a column for each replica, a row for its copy, and a row for each recent operation.
 
 import { clamp } from '../../geometry.ts';
-import { clientOf, fitted, textWidth } from '../../text.ts';
+import { clientOf, fitted, readable, TEXT_MIN, textWidth } from '../../text.ts';
 import type { Box, Frame } from '../../view.ts';
 import { type Copy, countOf, isOlder, type Key, keyName, newestOf, valueText } from './facts.ts';
 import type { Moment } from './moment.ts';
@@ -10,6 +10,8 @@ import { names } from './words.ts';
 
 /** The heights of the table's parts, in em. */
 const HEIGHT = { head: 1.7, row: 2.7, overlap: 1.9, rule: 3 };
+/** The size at which the details are still readable. */
+const EM_MIN = TEXT_MIN / 0.82;
 const LABEL_WIDTH = 8.8;
 /** The width of the longest sentence below the table. */
 const SENTENCE_WIDTH = 19;
@@ -60,14 +62,14 @@ export function Table({ store, frame, moment, box, rows }: Props) {
     ]),
   ];
   const needed = Math.max(SENTENCE_WIDTH, LABEL_WIDTH + Math.min(all.length, COLUMNS_MAX) * CELL_WIDTH.min * 1.1);
-  const em = Math.min(frame.em * 1.25, box.height / tableHeight(store, rows), box.width / needed);
+  const em = Math.max(EM_MIN, Math.min(frame.em * 1.25, box.height / tableHeight(store, rows), box.width / needed));
   const room = box.width - LABEL_WIDTH * em;
   const nodes = all.slice(0, Math.floor(room / (CELL_WIDTH.min * em))).sort((a, b) => a - b);
   const width = Math.min(room / Math.max(nodes.length, 1), CELL_WIDTH.max * em);
   const total = LABEL_WIDTH * em + width * nodes.length;
   const x = (node: number) => LABEL_WIDTH * em + (nodes.indexOf(node) + 0.5) * width;
   const longest = Math.max(...nodes.map((node) => textWidth(run.name(node + 1), 1)));
-  const headSize = clamp((width * 0.8) / longest, em * 0.7, em);
+  const headSize = readable(clamp((width * 0.8) / longest, em * 0.7, em));
   const grid = { store, frame, em, nodes, width, x };
   const y = (row: number) => (HEIGHT.head + (row + 0.5) * HEIGHT.row) * em;
   const end = y(keys.length + moment.rounds.length - 0.5);
@@ -149,7 +151,7 @@ interface ChipProps {
 
 /** A value or a sign in a rounded box. */
 export function Chip({ x, y, em, width, look, text }: ChipProps) {
-  const size = clamp((width - em * 0.3) / textWidth(text, 1), em * 0.65, em * 1.15);
+  const size = readable(clamp((width - em * 0.3) / textWidth(text, 1), em * 0.65, em * 1.15));
   return (
     <g class={`q-chip ${look}`}>
       <rect x={x - width / 2} y={y - em * 0.95} width={width} height={em * 1.9} rx={em * 0.4} />

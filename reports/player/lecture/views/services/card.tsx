@@ -2,6 +2,7 @@
 
 import { spaced } from '../../../src/words.js';
 import { stateOf } from '../../cluster.tsx';
+import { clamp } from '../../geometry.ts';
 import { crossAt } from '../../links.tsx';
 import { fitted, textWidth } from '../../text.ts';
 import type { Box } from '../../view.ts';
@@ -228,7 +229,7 @@ function Counts({ drawing, service, width, y, total, workers }: Inside & { total
   const busy = workers === 1 ? (total.busy ? 'busy' : 'idle') : `${amount(total.busy)}/${amount(workers)} busy`;
   const right = workers > 0 ? busy : '';
   const left = `queue ${amount(total.queued)}`;
-  const size = Math.min(0.85, (width - 2 * PAD - 0.4) / textWidth(left + right, 1));
+  const size = clamp((width - 2 * PAD - 0.4) / textWidth(left + right, 1), DETAIL_SIZE, 0.85);
   const shed = `, rejects ${amount(rejected)}/s`;
   const hasRoom = rejected > 0 && textWidth(left + shed + right, 0.8) < width - 2 * PAD;
   return (

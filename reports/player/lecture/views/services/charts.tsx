@@ -2,7 +2,7 @@
 
 import { roundStep } from '../../../src/time.js';
 import type { Fault } from '../../run.ts';
-import { fitted, textWidth } from '../../text.ts';
+import { fitted, readable, textWidth } from '../../text.ts';
 import type { Box, Frame } from '../../view.ts';
 import type { Drawing } from './drawing.ts';
 import { useOf } from './gauges.ts';
@@ -137,7 +137,7 @@ function Plot({ drawing: { frame, series, bin }, chart, box }: { drawing: Drawin
     const value = now && frame.event >= 0 ? now(frame) : at(values, bin);
     return `${label} ${value >= 0 ? chart.format(value) : '–'}`;
   });
-  const legendSize = Math.max(size * 0.8, Math.min(size, box.width / textWidth(legends.join('    '), 1)));
+  const legendSize = Math.max(readable(size * 0.8), Math.min(size, box.width / textWidth(legends.join('    '), 1)));
   const fits = (index: number) => textWidth(legends.slice(0, index + 1).join('    '), legendSize) <= box.width + 1;
   return (
     <g font-size={size} data-chart={chart.title}>
@@ -154,9 +154,9 @@ function Plot({ drawing: { frame, series, bin }, chart, box }: { drawing: Drawin
             ),
         )}
       </text>
-      <TimeAxis frame={frame} plot={plot} size={size * 0.9} />
+      <TimeAxis frame={frame} plot={plot} size={readable(size * 0.9)} />
       {(lines.some(({ values }) => values.some(Number.isFinite)) ? [0, top] : []).map((value) => (
-        <text key={value} x={plot.x - size * 0.3} y={y(value)} class="s-tick s-end" font-size={size * 0.9}>
+        <text key={value} x={plot.x - size * 0.3} y={y(value)} class="s-tick s-end" font-size={readable(size * 0.9)}>
           {value === 0 ? '0' : chart.format(value)}
         </text>
       ))}

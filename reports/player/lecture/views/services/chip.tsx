@@ -1,6 +1,7 @@
 // Text and numbered discs for the parts of the picture that are drawn in units of the graph's text size.
 
 import type { ComponentChildren } from 'preact';
+import { DETAIL_SIZE } from './layout/sizes.ts';
 
 /** The room that a disc takes. */
 export const CHIP = 1.45;
@@ -31,7 +32,7 @@ export function Chip({ request, kind }: { request: number; kind: string }) {
   return (
     <g class={`s-chip s-${kind}`}>
       <circle r={CHIP * 0.47} />
-      <Text class="s-middle" size={request > 99 ? 0.6 : 0.78}>
+      <Text class="s-middle" size={DETAIL_SIZE}>
         {request || ''}
       </Text>
     </g>

@@ -60,11 +60,13 @@ function laneOf({ frame, layout: { unit, isVertical }, isSparse }: Drawing, lane
     const aside = side * unit * 0.95;
     const [kind, word] = lookOf(own, frame.time);
     const isLost = flight.fate === FATE.lost && gone >= 0.5;
+    // Discs that lie on each other show only the number of the uppermost.
+    const isCovered = apart * length < CHIP * 0.9 && index < lane.length - 1;
     const origin = isVertical ? `${x - aside} ${y}` : `${x} ${y + aside}`;
     const beside = isVertical ? { x: -side, class: side > 0 ? 's-end' : '' } : { y: side * 1.3, class: 's-middle' };
     return (
       <g key={flight.place} data-flight={flight.place} transform={`translate(${origin}) scale(${unit})`}>
-        <Chip request={attempt.request} kind={kind} />
+        <Chip request={isCovered ? 0 : attempt.request} kind={kind} />
         {isLost && <path class="s-cross" d={crossAt(0, 0, 0.65)} />}
         {isSparse && lane.length === 1 && <Text {...beside}>{isLost ? 'lost' : word}</Text>}
       </g>

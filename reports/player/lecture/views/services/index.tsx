@@ -44,7 +44,7 @@ function scene(run: Run, page: LecturePage): Scene | null {
   const attempts = graph.services.length <= CHIPS_SERVICES_MAX ? Attempts.of(run) : null;
   const isSparse = attempts !== null && sum(run.document.traffic.offered) <= SPARSE_MAX;
   const charts = chartsOf(series);
-  const layoutOf = layoutsOf(series, attempts !== null);
+  const { sizeIn, layoutOf } = layoutsOf(series, attempts !== null);
   const picture = (frame: Frame) => {
     const layout = layoutOf(frame.box, frame.em);
     const drawing = { frame, layout, series, attempts, isSparse, sides: sidesAt(frame), bin: series.binAt(frame.time) };
@@ -76,6 +76,7 @@ function scene(run: Run, page: LecturePage): Scene | null {
   const coversWholeRun = run.document.traffic.window !== null;
   return {
     picture,
+    sizeIn,
     coversWholeRun,
     needsWidth: graph.services.length > NARROW_SERVICES_MAX,
     entrance: graph.services.find(({ isEntry }) => isEntry)?.nodes[0],

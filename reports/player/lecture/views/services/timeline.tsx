@@ -1,6 +1,6 @@
 // A handful of requests over time: a row for each, and a bar for each attempt of its user.
 
-import { textWidth } from '../../text.ts';
+import { readable, textWidth } from '../../text.ts';
 import type { Attempt } from './attempts.ts';
 import { TimeAxis } from './charts.tsx';
 import type { Drawing } from './drawing.ts';
@@ -18,7 +18,7 @@ export function Timeline({ drawing: { frame, layout, series, attempts } }: { dra
   const size = em * 0.9;
   const height = Math.min(box.height - 1.5 * size, run.operations.length * em * 4.5);
   const row = height / run.operations.length;
-  const font = Math.min(size, row * 0.7);
+  const font = readable(Math.min(size, row * 0.7));
   const [left, right] = [textWidth('request 10', font), textWidth('failed, 10.5 s', font)];
   // A narrow chart has the result below the name.
   const isNarrow = box.width < 36 * em && row > 2.4 * font;
@@ -32,7 +32,7 @@ export function Timeline({ drawing: { frame, layout, series, attempts } }: { dra
   const own = (attempts?.all ?? []).filter(({ from, sent }) => sent <= time && series.graph.of(from)?.isEntry);
   return (
     <g font-size={font} data-chart="Requests">
-      <TimeAxis frame={frame} plot={plot} size={size * 0.9} />
+      <TimeAxis frame={frame} plot={plot} size={readable(size * 0.9)} />
       {run.operations.map(({ place, from, left: ended, end }, index) => {
         if (from > time) return null;
         const y = plot.y + (index + 0.5) * row;

@@ -5,7 +5,7 @@ import { stateOf } from '../../cluster.tsx';
 import { between, clamp, distance } from '../../geometry.ts';
 import type { ClockKind } from '../../options.ts';
 import type { Flight } from '../../run.ts';
-import { textWidth } from '../../text.ts';
+import { readable, textWidth } from '../../text.ts';
 import type { Frame, Point } from '../../view.ts';
 import { type Clocks, type Dot, idOf } from './clocks.ts';
 import { type Layout, type Sheet, VECTOR_SIZE } from './layout.ts';
@@ -153,7 +153,7 @@ function EventDot(props: Props & { dot: Dot }) {
       <circle class="t-reach" r={em} />
       <circle class="t-disc" r={isKnown ? radius : 0.35 * em} />
       {kind === 'lamport' && isKnown && (
-        <text font-size={em * Math.min(1, 2.2 / String(dot.lamport).length)}>{dot.lamport}</text>
+        <text font-size={readable(em * Math.min(1, 2.2 / String(dot.lamport).length))}>{dot.lamport}</text>
       )}
       {vector && (
         <text

@@ -1,12 +1,13 @@
 // The positions of the cards, the edges, their labels and the charts: the plainest arrangement with readable text.
 
-import type { Box, Point } from '../../../view.ts';
+import { TEXT_MIN } from '../../../text.ts';
+import type { Box, Point, Size } from '../../../view.ts';
 import { type Edge, hasBreaker, type Service } from '../graph.ts';
 import type { Series } from '../series.ts';
 import { columnsOf, type Slot } from './columns.ts';
 import { type Curve, curveThrough, directionOf, middleOf } from './curves.ts';
 import { measure, place, type Spot, unitOf } from './place.ts';
-import { cardSize, labelRoom, labelSize, type Size, type Style, SWITCH } from './sizes.ts';
+import { cardSize, DETAIL_SIZE, labelRoom, labelSize, type Style, SWITCH } from './sizes.ts';
 
 export interface Route {
   curve: Curve;
@@ -37,6 +38,12 @@ interface Split extends Pick<Layout, 'area' | 'charts'> {
 /** The most services whose cards keep their numbers at the price of smaller text. */
 const FEW = 5;
 const BANDS_MAX = 6;
+/** The least size of the graph's text, at which its details are still readable. */
+const UNIT_MIN = TEXT_MIN / DETAIL_SIZE;
+/** A picture that is too small grows by this factor, until it has the text's least size or that many steps. */
+const [GROWTH, GROWTH_STEPS] = [1.08, 40];
+/** The steps in height before the first in width. They about double it. */
+const HEIGHT_STEPS = 10;
 /** The room for an edge that passes a column. */
 const PASSING = { width: 0.4, height: 0.4 };
 
@@ -61,8 +68,9 @@ function splits(box: Box, em: number, { isVertical, hasChips }: Style): Split[] 
     const [x, y] = isVertical ? [box.x + box.width - width, box.y] : [box.x, box.y + box.height - height];
     return { area: box, charts: { x, y, width, height }, corner: { width, height }, merit };
   };
-  // The timeline of single requests needs more width than a corner has.
-  const corners = hasChips ? [] : [inCorner(15 * em, 14 * em, 0.9), inCorner(15 * em, 7 * em, 0.82)];
+  // The timeline of single requests needs more width than a corner has, and a phone has no corner to spare.
+  const corners =
+    hasChips || box.width < 45 * em ? [] : [inCorner(15 * em, 14 * em, 0.9), inCorner(15 * em, 7 * em, 0.82)];
   if (box.height > box.width) return [below(0.5, 1), below(0.64, 0.94), below(0.78, 0.86), ...corners];
   return [below(0.46, 1), below(0.62, 0.96), beside(0.7, 0.93), ...corners];
 }
@@ -85,12 +93,31 @@ function arrangements(series: Series, slots: Slot[][], box: Box, em: number, sty
   });
 }
 
+/** The best arrangement, among those with readable text if there is one. */
+function choose(series: Series, slots: Slot[][], box: Box, em: number, hasChips: boolean) {
+  const all = [false, true]
+    .flatMap((isCompact) => [false, true].map((isVertical) => ({ isCompact, isVertical, hasChips })))
+    .flatMap((own) => arrangements(series, slots, box, em, own));
+  const readable = all.filter(({ unit }) => unit >= UNIT_MIN);
+  return (readable.length > 0 ? readable : all).reduce((best, next) => (next.score > best.score ? next : best));
+}
+
+/** The least size with readable text. The picture grows in height alone as long as that helps. */
+function sizeIn(series: Series, room: Size, em: number, hasChips: boolean): Size {
+  const { columns: slots } = columnsOf(series.graph);
+  const unitAt = (size: Size) => choose(series, slots, { x: 0, y: 0, ...size }, em, hasChips).unit;
+  const grown = (across: number, down: number) => ({
+    width: room.width * GROWTH ** across,
+    height: room.height * GROWTH ** down,
+  });
+  const steps = Array.from({ length: GROWTH_STEPS + 1 }, (_, step) => step);
+  const across = steps.find((step) => unitAt(grown(step, step + HEIGHT_STEPS)) >= UNIT_MIN) ?? GROWTH_STEPS;
+  return grown(across, steps.find((step) => unitAt(grown(across, step)) >= UNIT_MIN) ?? GROWTH_STEPS);
+}
+
 function layOut(series: Series, box: Box, em: number, hasChips: boolean): Layout {
   const { columns: slots, chains } = columnsOf(series.graph);
-  const { style, area, charts, columns, room, unit } = [false, true]
-    .flatMap((isCompact) => [false, true].map((isVertical) => ({ isCompact, isVertical, hasChips })))
-    .flatMap((own) => arrangements(series, slots, box, em, own))
-    .reduce((best, next) => (next.score > best.score ? next : best));
+  const { style, area, charts, columns, room, unit } = choose(series, slots, box, em, hasChips);
   const spots = place(columns, room, unit);
   const layout: Layout = { ...style, unit, area, charts, cards: new Map(), routes: new Map() };
   for (const [{ service, label: edge }, spot] of spots) {
@@ -111,12 +138,18 @@ function layOut(series: Series, box: Box, em: number, hasChips: boolean): Layout
   return layout;
 }
 
-/** The layout of a run for a picture's size. It is computed again only when that size changes. */
-export function layoutsOf(series: Series, hasChips: boolean): (box: Box, em: number) => Layout {
-  let last: { key: string; layout: Layout } | undefined;
-  return (box, em) => {
-    const key = JSON.stringify([box, em]);
-    if (last?.key !== key) last = { key, layout: layOut(series, box, em, hasChips) };
-    return last.layout;
+/** Computes `result` again only when its size or its `em` changes. */
+function remembered<Room extends Size, Result>(result: (room: Room, em: number) => Result) {
+  let last: { key: string; result: Result } | undefined;
+  return (room: Room, em: number) => {
+    const key = JSON.stringify([room, em]);
+    if (last?.key !== key) last = { key, result: result(room, em) };
+    return last.result;
   };
 }
+
+/** The size that a run's picture needs in a room, and its layout for a size. */
+export const layoutsOf = (series: Series, hasChips: boolean) => ({
+  sizeIn: remembered((room: Size, em) => sizeIn(series, room, em, hasChips)),
+  layoutOf: remembered((box: Box, em) => layOut(series, box, em, hasChips)),
+});

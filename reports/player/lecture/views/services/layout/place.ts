@@ -1,10 +1,9 @@
 // Fits the columns into an area. All coordinates are those of a graph that flows from left to right.
 
 import { around, clamp } from '../../../geometry.ts';
-import type { Box } from '../../../view.ts';
+import type { Box, Size } from '../../../view.ts';
 import { peak, sum } from '../series.ts';
 import { crossings, type Slot } from './columns.ts';
-import type { Size } from './sizes.ts';
 
 export interface Room {
   area: Box;

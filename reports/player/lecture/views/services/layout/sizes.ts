@@ -1,13 +1,9 @@
 // The room that cards and labels need, in units of the graph's text size. It does not depend on the time shown.
 
 import { textWidth } from '../../../text.ts';
+import type { Size } from '../../../view.ts';
 import { type Edge, hasBreaker, repeats, type Service } from '../graph.ts';
 import { peak, type Series } from '../series.ts';
-
-export interface Size {
-  width: number;
-  height: number;
-}
 
 export interface Style {
   /** Whether the layers go from top to bottom, and not from left to right. */
