@@ -5,10 +5,9 @@ import { spawnSync } from 'node:child_process';
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { firefox } from 'playwright-core';
 import { firstVisit, follow, goTo, LESSONS, loaded, namesIn, read, solvedIn } from './course.js';
 import { SCREENS } from './lecture.js';
-import { close, folder, installed, open, without } from './page.js';
+import { close, firefoxPath, folder, launchFirefox, open, without } from './page.js';
 import { serve, serveFolder } from './server.js';
 
 const shell = (line) => spawnSync('sh', ['-c', line.replace(/^squall/, '"$SQUALL"')], { encoding: 'utf8' });
@@ -185,11 +184,8 @@ test('the static site is small, and works below any path of a web server', async
 });
 
 test('Firefox shows the sandbox and a lesson, and keeps a solved puzzle after a restart', async (t) => {
-  const executablePath = installed(['firefox-esr', 'firefox']);
-  if (!executablePath) return without(t, 'firefox-esr', 'Firefox is not installed');
-  // This channel drives an ordinary Firefox, over WebDriver BiDi. From 1.65 on, Playwright sends a command that Firefox
-  // ESR 153 lacks, so package.json has an earlier version.
-  const browser = await firefox.launch({ channel: 'moz-firefox', executablePath });
+  if (!firefoxPath()) return without(t, 'firefox-esr', 'Firefox is not installed');
+  const browser = await launchFirefox();
   const restarted = await serve();
   t.after(() => Promise.all([browser.close(), restarted.stop()]));
   const page = await browser.newPage(SCREENS.laptop);

@@ -6,7 +6,7 @@ import { accessSync, constants, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { chromium } from 'playwright-core';
+import { chromium, firefox } from 'playwright-core';
 import { useBundle } from './bundle.js';
 
 const BROWSERS = ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome'];
@@ -38,7 +38,13 @@ export const folder = mkdtempSync(join(tmpdir(), 'squall-player-'));
 process.on('exit', () => rmSync(folder, { recursive: true, force: true }));
 
 let browser = null;
-export const launch = async () => (browser ??= await chromium.launch({ executablePath: browserPath() }));
+export const firefoxPath = () => installed(['firefox-esr', 'firefox']);
+// This channel drives an ordinary Firefox, over WebDriver BiDi. From 1.65 on, Playwright sends a command that Firefox
+// ESR 153 lacks, so package.json has an earlier version.
+export const launchFirefox = () => firefox.launch({ channel: 'moz-firefox', executablePath: firefoxPath() });
+/** `SQUALL_BROWSER=firefox` runs a file's tests in Firefox. */
+export const IS_FIREFOX = process.env.SQUALL_BROWSER === 'firefox';
+export const launch = async () => (browser ??= await (IS_FIREFOX ? launchFirefox() : chromium.launch({ executablePath: browserPath() })));
 export const close = async () => browser?.close();
 
 /** Runs a scenario and answers its page's address. */

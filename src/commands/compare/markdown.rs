@@ -167,7 +167,11 @@ fn all_caveats(review: &Review) -> Vec<String> {
     let more = all.len().saturating_sub(CAVEATS_MAX) as u64;
     all.truncate(CAVEATS_MAX);
     all.extend((more > 0).then(|| format!("{}, with --json", counted(more, "more caveat"))));
-    all.extend((!review.has_bad_days()).then(|| "No bad days were tried; add --bad-days for crashes, hangs, slow nodes and surges".into()));
+    all.extend(
+        (!review.has_bad_days()).then(|| {
+            "No bad days were tried; add --bad-days for crashes, hangs, slow nodes and surges".into()
+        }),
+    );
     all.push(
         "These are simulated results. They hold as far as the scenario agrees with the real system".into(),
     );

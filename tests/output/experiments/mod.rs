@@ -5,6 +5,7 @@ mod failures;
 mod inputs;
 mod language;
 mod names;
+mod reports;
 mod screens;
 
 use std::path::Path;

@@ -72,13 +72,7 @@ export const raft = {
     ...[tool('Split'), node('n4'), node('n5'), tool('Split now'), tool('Write'), node('n4')],
     ...[until(/2 of 5 copies: cannot commit/), shows('#l-service', /waits/), verdict(/Raft kept its promises/)],
     ...[until(/n[123].*becomes leader/), press('[data-fault]'), until(/n4.*steps down/), until(/overwrite/)],
-    ...[
-      sign(5),
-      until(/n5 asks for votes/),
-      until(/steps down/),
-      until(/becomes leader/),
-      until(/steps down/),
-    ],
+    ...[sign(5), until(/n5 asks for votes/), until(/steps down/), until(/becomes leader/), until(/steps down/)],
     ...[node('n5'), until(/becomes leader/), verdict(/Raft kept its promises/)],
   ],
 };

@@ -54,7 +54,7 @@ export const quorums = {
     shows('.q-shared', /share n1$/),
   ],
   '^with N = 7 and W = 5': [
-    override('nodes=7', 'n=7'),
+    override('cluster.nodes=7', 'model.Quorum.n=7'),
     ...[set('W', 5), set('R', 2)],
     shows('.q-rule', /2 \+ 5 ≤ 7/),
     set('R', 3),

@@ -21,8 +21,11 @@ const ROW: RowShape = RowShape { labels: 210.0, numbers: 330.0, height: ROW_HEIG
 const ROWS_MAX: usize = 9;
 const BINS: usize = 80;
 
-/// Draws the distributions of a comparison's candidates.
+/// Draws the distributions of a comparison's candidates, if a metric varies.
 pub(crate) fn sheets(input: &Comparison, layout: Layout) -> Vec<String> {
+    if input.shown().next().is_none() {
+        return Vec::new();
+    }
     let subtitle = format!(
         "each metric in {} under each candidate · line: median · bracket: middle 95% of the runs",
         counted(input.worlds, "run")

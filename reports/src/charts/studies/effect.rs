@@ -24,7 +24,7 @@ const ROW: RowShape = RowShape { labels: 210.0, numbers: 320.0 + WINS, height: 3
 /// Color of a difference that is not statistically significant.
 const NOT_SIGNIFICANT: Color = MUTED;
 
-/// Draws the effect plot of a comparison.
+/// Draws the effect plot of a comparison, if a metric varies.
 pub(crate) fn sheets(input: &Comparison, layout: Layout) -> Vec<String> {
     let base = input.labels.get(input.baseline).map_or("", String::as_str);
     let bars = if layout == Layout::Page {
@@ -40,15 +40,15 @@ pub(crate) fn sheets(input: &Comparison, layout: Layout) -> Vec<String> {
     let mut sheets = Sheets::new("effect", layout, &head);
     let labels = fit_distinct(&input.labels, SMALL, ROW.label_width(layout));
     let shown: Vec<&ComparedMetric> = input.shown().collect();
+    if shown.is_empty() {
+        return Vec::new();
+    }
     for metric in shown.iter().take(METRICS_MAX) {
         let rows = labels.iter().zip(&metric.policies).enumerate();
         let others: Vec<_> = rows.filter(|(index, _)| *index != input.baseline).map(|(_, row)| row).collect();
         for others in others.chunks(ROWS_MAX) {
             sheets.add(&|canvas, top| panel(canvas, input, metric, others, top));
         }
-    }
-    if shown.is_empty() {
-        sheets.note("no metric differs between the candidates");
     }
     if shown.len() > METRICS_MAX {
         sheets.note(&format!("and {} more metrics in the tables", shown.len() - METRICS_MAX));
@@ -233,7 +233,7 @@ mod tests {
         let mut input = sample();
         let overall = input.metrics[0].clone();
         input.metrics[0].name = "latency_c2_ms_p50".into();
-        assert!(!sheets(&input, Layout::Page)[0].contains("no metric differs"));
+        assert_eq!(sheets(&input, Layout::Page).len(), 1);
         input.metrics.extend(vec![overall; METRICS_MAX]);
         assert_eq!(input.shown().count(), METRICS_MAX);
     }
@@ -246,6 +246,6 @@ mod tests {
         }
         let mut empty = sample();
         empty.metrics.clear();
-        assert!(sheets(&empty, Layout::Page)[0].contains("no metric differs"));
+        assert!(sheets(&empty, Layout::Page).is_empty());
     }
 }

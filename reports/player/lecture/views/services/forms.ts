@@ -33,6 +33,9 @@ const EMPTY_WORDS: Record<string, [meaning: string, value: string]> = {
   backoff: ['none', 'Fixed("0")'],
 };
 
+const TOPIC_LIMITS = { queue_capacity: 'Queue' };
+const STORE_LIMITS = { max_connections: 'Max connections', statement_timeout: 'Statement timeout' };
+
 const labelOf = (word: string) => word.charAt(0).toUpperCase() + word.slice(1).replaceAll('_', ' ');
 
 /** The names of all parts. The graph has no card for a topic without a broker. */
@@ -92,7 +95,7 @@ function serviceForms(design: Design, name: string): Form[] {
   return [{ key: 'capacity', title: 'Capacity', fields }, ...pools];
 }
 
-/** A store or a topic has a field for each value that its scenario states. A topic also has its queue. */
+/** A store or a topic has a field for each value that its scenario states, and for each of its limits. */
 function statedForm(outline: Outline, root: Path): Form {
   const leaves = (item: Item | undefined, path: Path): Path[] => {
     if (!item || outline.callAt(path)) return [];
@@ -104,8 +107,9 @@ function statedForm(outline: Outline, root: Path): Form {
     return fieldAt(outline, path, labelOf(text === 'nodes' ? 'replicas' : text || String(path.at(-1))));
   });
   const isTopic = root[2] === 'topics';
-  if (isTopic && !find(outline.at(root), 'queue_capacity'))
-    fields.push(fieldAt(outline, [...root, 'queue_capacity'], 'Queue'));
+  for (const [key, label] of Object.entries(isTopic ? TOPIC_LIMITS : STORE_LIMITS)) {
+    if (!find(outline.at(root), key)) fields.push(fieldAt(outline, [...root, key], label));
+  }
   return { key: 'stated', title: isTopic ? 'Topic' : 'Store', fields };
 }
 
