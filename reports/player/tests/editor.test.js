@@ -6,7 +6,7 @@ import { after, test } from 'node:test';
 import { lecture } from './lecture.js';
 import { close } from './page.js';
 import { serve } from './server.js';
-import { editorOf, fingerprint, saved, shownBy } from './state.js';
+import { editorOf, fingerprint, saved, shownBy, type } from './state.js';
 
 const SHOP = ['service/shop', '--set', 'run.duration=2s', '--set', 'run.drain=1s', '--set', 'faults=[]'];
 const server = await serve(...SHOP);
@@ -47,7 +47,7 @@ test('each call has its own form, and a value typed during a run waits for its t
     ['Call to catalog in route add', 'Timeout', '3ms'],
     ['Capacity', 'Replicas', '4'],
   ]) {
-    await field(form, label).fill(text);
+    await type(field(form, label), text);
     await page.keyboard.press('Enter');
   }
   release();

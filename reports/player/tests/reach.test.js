@@ -39,7 +39,7 @@ test('a phone shows every log, of five servers and of seven', async () => {
     ['#t=1s', 5],
     ['index.html?scenario=lesson/raft-figure-7#t=0.1s', 7],
   ]) {
-    const player = await lecture(course.address + address, SMALL_SCREENS.phone);
+    const player = await lecture(course.address + address, { viewport: SMALL_SCREENS.phone.viewport });
     await player.settled();
     assert.equal(await player.page.locator('[data-log]').count(), count);
     await player.end();

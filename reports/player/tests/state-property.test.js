@@ -9,7 +9,7 @@ import { words } from '../src/commands.js';
 import { lecture, SCREENS } from './lecture.js';
 import { close, folder, report, without } from './page.js';
 import { serve } from './server.js';
-import { CLIPBOARD, fingerprint, saved, shownBy, shows } from './state.js';
+import { CLIPBOARD, fingerprint, saved, shownBy, shows, type } from './state.js';
 
 after(close);
 
@@ -62,8 +62,9 @@ function gesturesOf(player, seed) {
     for (let typed = 0; typed < 2; typed += 1) {
       const label = pick(Object.keys(TYPED));
       const field = pick(await page.locator('#s-editor').getByLabel(label, { exact: true }).all());
-      await field?.fill(pick(TYPED[label]));
-      await field?.press('Enter');
+      if (!field) continue;
+      await type(field, pick(TYPED[label]));
+      await field.press('Enter');
     }
     await player.settled();
     await page.click('#s-editor button:text-is("Close")');

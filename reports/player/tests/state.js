@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync } from 'node:fs';
+import { mkdtempSync, readdirSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { folder } from './page.js';
+import { DOWNLOADS, folder, IS_FIREFOX } from './page.js';
 
 export const CLIPBOARD = { permissions: ['clipboard-read', 'clipboard-write'] };
 
@@ -21,12 +21,32 @@ export const shownBy = async (page) => (await page.textContent('#p-print')).repl
 
 export const shows = (page, wanted) => page.locator('#p-print', { hasText: wanted }).waitFor({ state: 'attached' });
 
+/** Firefox tells its driver nothing of a download. */
+async function savedByFirefox(page, button, directory) {
+  await page.click(button);
+  const isWhole = (name) => !name.endsWith('.part') && statSync(join(DOWNLOADS, name)).size > 0;
+  for (let waits = 0; !readdirSync(DOWNLOADS).some(isWhole); waits += 1) {
+    assert.ok(waits < 900, 'no file was saved');
+    await page.waitForTimeout(100);
+  }
+  const name = readdirSync(DOWNLOADS).find(isWhole);
+  renameSync(join(DOWNLOADS, name), join(directory, name));
+  return join(directory, name);
+}
+
 /** Presses a button that saves a file, and returns the file's path. */
 export async function saved(page, button) {
+  const directory = mkdtempSync(join(folder, 'saved-'));
+  if (IS_FIREFOX) return savedByFirefox(page, button, directory);
   const [download] = await Promise.all([page.waitForEvent('download'), page.click(button)]);
-  const path = join(mkdtempSync(join(folder, 'saved-')), download.suggestedFilename());
-  await download.saveAs(path);
-  return path;
+  await download.saveAs(join(directory, download.suggestedFilename()));
+  return join(directory, download.suggestedFilename());
+}
+
+/** Replaces the text of a field, key by key. */
+export async function type(field, text) {
+  await field.press('ControlOrMeta+A');
+  await (text ? field.pressSequentially(text) : field.press('Delete'));
 }
 
 /** The controls of the editor of services. */
@@ -37,7 +57,7 @@ export function editorOf(player) {
     field,
     choose: (name) => page.getByLabel('Service', { exact: true }).selectOption(name),
     async enter(form, label, text) {
-      await field(form, label).fill(text);
+      await type(field(form, label), text);
       await player.press('Enter');
     },
   };

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { loaded } from './course.js';
 import { lecture } from './lecture.js';
-import { close, folder, open } from './page.js';
+import { close, folder, IS_FIREFOX, open } from './page.js';
 import { serve } from './server.js';
 import { fingerprint, saved, shownBy, shows } from './state.js';
 
@@ -124,7 +124,9 @@ test('a link that does not open stays in the address, and then one step back', a
   await player.end();
 });
 
-test('a stopped scenario leaves no trace, and a change ends the run of many seeds', async () => {
+test('a stopped scenario leaves no trace, and a change ends the run of many seeds', {
+  skip: IS_FIREFOX && 'its driver does not show the body of a request',
+}, async () => {
   const player = await lecture(`${server.address}#t=1s`);
   const { page } = player;
   await crashTwo(player);

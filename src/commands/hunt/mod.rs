@@ -208,7 +208,6 @@ pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
     };
     findings.write_report(&report, args.command_to_repeat(&loaded, &found));
     print(args, seed, &report)?;
-    campaign::announce_report(findings.folder.as_ref().map(|folder| folder.dir));
     Ok(ExitCode::from(u8::from(report.verdict() != "pass")))
 }
 
@@ -273,7 +272,8 @@ impl<'a> Findings<'a> {
     fn write_report(&self, report: &Report<'_>, replay: String) {
         let Some(folder) = &self.folder else { return };
         tables::write_hunt(folder.dir, report.loaded, report.found);
-        deferred_errors::defer(folder.write_page(report, replay));
+        let is_written = deferred_errors::defer(folder.write_page(report, replay)).is_some();
+        campaign::announce_report(Some(folder.dir).filter(|_| is_written && cfg!(feature = "reports")));
     }
 
     fn files(&self) -> Vec<String> {

@@ -27,11 +27,9 @@ fn assert_same_words(dir: &Path, line: &str) -> String {
         let text = Vec::from_iter(text.trim_start_matches("caveat:").split_whitespace()).join(" ");
         assert!(words.contains(&text), "{line}: the page lacks {text:?}:\n{words}");
     }
-    let first = printed.lines().next().expect("an answer");
-    assert!(
-        read(dir, "out/report.html").replace("&quot;", "\"").contains(&format!("\">{first}</p>")),
-        "{line}: {first}"
-    );
+    let answer =
+        read(dir, "out/report.html").split_once("</h1>").map(|(_, rest)| words_of(&format!("<main>{rest}")));
+    assert!(answer.expect("a title").starts_with(printed.lines().next().expect("an answer")), "{line}");
     words
 }
 

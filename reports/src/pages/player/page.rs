@@ -30,6 +30,8 @@ pub fn head() -> String {
 pub(super) fn head_for(location: EngineLocation<'_>) -> String {
     let head = html! {
         meta http-equiv="Content-Security-Policy" content=(policy(location));
+        // Without an icon, Firefox asks for one, which the policy forbids.
+        link rel="icon" href="data:,";
         style id="p-style" { (Html::from_already_escaped_const(STYLE)) }
     };
     head.into_string()
