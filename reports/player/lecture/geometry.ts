@@ -42,6 +42,9 @@ export function separates(line: Point[], a: Point, b: Point): boolean {
   return crossed.length % 2 === 1;
 }
 
+/** Whether the parts of a picture stand side by side, and not one below another. */
+export const isWide = ({ width, height }: Size) => width > height * 1.2;
+
 /** The size of a picture whose parts stand one below another in a narrow room, where they need `height`. */
 export const stacked = (room: Size, height: number): Size =>
-  room.width > room.height * 1.1 ? room : { ...room, height: Math.max(room.height, height) };
+  isWide(room) ? room : { ...room, height: Math.max(room.height, height) };

@@ -115,14 +115,13 @@ function Player({ page, isWide, isStoryBeside }: { page: LecturePage; isWide: bo
       {/* The controls show below the picture, but Tab reaches them before its many targets. */}
       <div class="l-controls">
         <Playback page={page} />
-        {puzzle && <PuzzleBar puzzle={puzzle} link={host.link} />}
         <div class="l-bench">
           {!puzzle && scene.settings && (
             <Settings settings={scene.settings} onChoose={(path, value) => page.choose(path, value)} />
           )}
           <Tools page={page} hands={hands} />
         </div>
-        {!puzzle && <Changes page={page} />}
+        {puzzle ? <PuzzleBar puzzle={puzzle} link={host.link} /> : <Changes page={page} />}
       </div>
       <div class="l-body">
         <div class="l-stage">

@@ -166,6 +166,7 @@ test('no gesture moves the picture, a server or a client', async () => {
     const before = (await places()).flat();
     for (const target of [node(1), '#l-write', node(0), '#l-read', node(2), '#l-timeout', node(2)]) {
       await player.touch(target);
+      await player.page.evaluate(() => scrollTo(0, 0));
       const shifts = (await places()).flat().map((value, index) => Math.abs(value - before[index]));
       assert.ok(shifts.length === before.length && Math.max(...shifts) < 1, `${scenario}, ${target}: ${shifts}`);
     }

@@ -3,6 +3,7 @@
 import './byzantine.css';
 import { Cluster } from '../../cluster.tsx';
 import { Facts } from '../../facts.ts';
+import { isWide } from '../../geometry.ts';
 import { messageName } from '../../messages.tsx';
 import { nodePeers } from '../../places.ts';
 import type { Flight } from '../../run.ts';
@@ -54,8 +55,6 @@ function settingsOf({ path, replicas, replicas_min, quorum, replies, liars }: Si
   const choices = Object.entries(BEHAVIORS).map(([behavior, label]) => ({ label, value: list(behavior) }));
   return [...settings, { label: 'Fault', path: `${path}.byzantine`, value: list(), choices }];
 }
-
-const isWide = ({ width, height }: Size) => width > height * 1.25;
 
 /** The shares of the picture's width and height that the table may take. */
 function sharesOf({ replicas }: Ledger, room: Size): [number, number] {

@@ -1,7 +1,7 @@
 // The positions of the ring of servers, the clients beside it, and the grid of logs.
 
 import { isSandbox } from '../../endless.ts';
-import { clamp, distance } from '../../geometry.ts';
+import { clamp, distance, isWide } from '../../geometry.ts';
 import { arrange, askedNode, isViewers, nearest, nodePeers, RING_MAX } from '../../places.ts';
 import type { Operation, Run } from '../../run.ts';
 import type { Box, Frame, Point } from '../../view.ts';
@@ -102,10 +102,11 @@ export function layoutOf(frame: Frame, members: number[], unused: number[]): Lay
   const { run, box, em } = frame;
   const spares = unused.length <= SPARES_MAX && run.nodes <= RING_MAX ? unused : [];
   const servers = members.filter((node) => !spares.includes(node));
-  const isWide = box.width > box.height * 1.15;
-  const share = isWide ? box.width * 0.58 : Math.max(Math.min(RING_HEIGHT * em, box.height * 0.6), box.height * 0.5);
-  const cluster = isWide ? { ...box, width: share } : { ...box, height: share };
-  const grid = isWide
+  const share = isWide(box)
+    ? box.width * 0.58
+    : Math.max(Math.min(RING_HEIGHT * em, box.height * 0.6), box.height * 0.5);
+  const cluster = isWide(box) ? { ...box, width: share } : { ...box, height: share };
+  const grid = isWide(box)
     ? { ...box, x: box.x + share + em, width: box.width - share - em }
     : { ...box, y: box.y + share, height: box.height - share };
   if (spares.length > 0) grid.height -= 2 * em;

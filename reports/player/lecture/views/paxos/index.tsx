@@ -3,7 +3,7 @@
 import './paxos.css';
 import { Cluster } from '../../cluster.tsx';
 import { Facts } from '../../facts.ts';
-import { stacked } from '../../geometry.ts';
+import { isWide, stacked } from '../../geometry.ts';
 import { activeClients, isViewers } from '../../places.ts';
 import type { Flight } from '../../run.ts';
 import { textWidth } from '../../text.ts';
@@ -44,7 +44,7 @@ export const paxos: View = {
 };
 
 function layout(ledger: Ledger, { box, em }: Frame): { cluster: Box; table: Box } {
-  if (box.width > box.height * 1.25) {
+  if (isWide(box)) {
     const width = Math.min(
       box.width * (ledger.acceptors.length > 3 ? 0.52 : 0.46),
       (12 + 6 * ledger.acceptors.length) * em,

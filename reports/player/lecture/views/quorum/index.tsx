@@ -3,7 +3,7 @@
 import './quorum.css';
 import { Cluster, roleOf } from '../../cluster.tsx';
 import { Facts } from '../../facts.ts';
-import { around, clamp, stacked } from '../../geometry.ts';
+import { around, clamp, isWide, stacked } from '../../geometry.ts';
 import { messageName } from '../../messages.tsx';
 import { RING_MAX } from '../../places.ts';
 import type { Flight, Run } from '../../run.ts';
@@ -57,12 +57,11 @@ function settingsOf({ n, r, w }: Sizes): Setting[] {
 
 /** Divides the picture between the cluster and the table. */
 function layout(store: Store, { box, em }: Frame): { cluster: Box; table: Box; rows: number } {
-  const isWide = box.width > box.height * (store.run.nodes > 2 ? 1.25 : 1.6);
-  const room = isWide ? box.height : Math.max(box.height - CLUSTER_HEIGHT * em, box.height * 0.4);
+  const room = isWide(box) ? box.height : Math.max(box.height - CLUSTER_HEIGHT * em, box.height * 0.4);
   let rows = Math.min(store.rounds.length, ROWS_MAX);
   while (rows > 2 && tableHeight(store, rows) * em > room + 1) rows -= 1;
-  if (isWide) {
-    const width = Math.min(box.width * 0.43, 28 * em);
+  if (isWide(box)) {
+    const width = clamp(box.width * 0.43, Math.min(box.width / 2, 20 * em), 28 * em);
     const table = { x: box.x + box.width - width, y: box.y + em / 2, width: width - em / 2, height: box.height - em };
     return {
       cluster: {
