@@ -151,9 +151,10 @@ for (const [name, screen] of Object.entries(SCREENS)) {
     const player = await lecture(`${lesson()}#t=2.65s${name === 'lesson' ? '&embed' : ''}`, screen);
     assert.deepEqual(await player.clipped(), []);
     const { width, height } = screen.viewport;
-    const extent = await player.page.evaluate(() => [document.body.scrollWidth, document.body.scrollHeight]);
+    const extent = () => player.page.evaluate(() => [document.body.scrollWidth, document.body.scrollHeight]);
+    const [across, down] = await extent();
     // A phone scrolls to the tools.
-    assert.deepEqual(extent, [width, name === 'phone' ? extent[1] : height]);
+    assert.deepEqual([across, down], [width, name === 'phone' ? down : height]);
     await player.touch('#l-verdict');
     assert.deepEqual(await player.clipped(), []);
     const witness = await player.page.locator('#l-witness').boundingBox();
