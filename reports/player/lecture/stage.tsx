@@ -4,6 +4,7 @@ import { render } from 'preact';
 import { Tints } from '../src/tints.js';
 import { Cluster } from './cluster.tsx';
 import { clamp, distance } from './geometry.ts';
+import { GroupNames, groupsOf, numberOf } from './groups.tsx';
 import { cutLinks } from './links.tsx';
 import { messageName } from './messages.tsx';
 import { NOTE_SIZE } from './notes.ts';
@@ -58,13 +59,15 @@ export class Stage {
     const step = { at: time, text: '', kind: 'event', rank: 1, who: actors };
     const frame = { run, time, event, step, box, em, isRevealed: true };
     const clients = activeClients(run, DETAILED);
-    const { at, radius } = arrange(run, clients, box, em, DETAILED);
+    const groups = tints ? groupsOf(run, box) : undefined;
+    const { at, radius } = groups ?? arrange(run, clients, box, em, DETAILED);
     const place = (peer: number) => at.get(peer) ?? box;
-    const { look, legend } = tints
+    const { look: own, legend } = tints
       ? tinted(tints, event)
       : radius < ANNOTATED_MIN
         ? { look: () => ({ note: '' }), legend: [] }
         : annotated(frame, nearest(nodePeers(run).map(place)));
+    const look = groups ? (node: number) => ({ ...own?.(node), names: [numberOf(run.name(node + 1))] }) : own;
     const zones = tints ? [] : zonesOf(frame, place, radius);
     const operation = [...running.values()].find((own) => own.place === selected?.operation);
     const peer = selected?.node === undefined ? operation?.client : selected.node + 1;
@@ -76,10 +79,12 @@ export class Stage {
           <ZoneBands zones={zones} radius={radius} />
           <Cluster
             {...{ frame, box, place, radius, clients, look, reserved }}
+            minor={groups && []}
             links={tints ? [] : cutLinks(run, time)}
             message={(flight) => (shows(flight) ? run.label(flight.kind) || messageName(run, flight) : null)}
             detail={{ peer, flight: selected?.flight, running }}
           />
+          {groups && <GroupNames groups={groups} />}
           <ZoneNames zones={zones} em={em} />
         </svg>
         <p class="p-legend">

@@ -68,6 +68,17 @@ test('the details of a selection come into sight below the story of a violation'
   await end();
 });
 
+test('the debugger names every node of the shop', async () => {
+  const { page, end } = await openDebugger(`${course.address}index.html?scenario=service/shop`);
+  const names = await page.locator('.p-stage svg text').allTextContents();
+  assert.ok(
+    ['gateway', 'catalog', 'postgres'].every((name) => names.includes(name)),
+    String(names),
+  );
+  assert.equal(await page.locator('.p-stage .l-node:not(:has(text))').count(), 0);
+  await end();
+});
+
 test('a story points only at charts that its page has', async () => {
   const story = (player) => player.page.textContent('#l-story');
   const alone = await lecture(`${course.address}index.html?scenario=raft/disruptive-server`);

@@ -14,7 +14,7 @@ use crate::draw::number::duration;
 use crate::draw::style::{
     BLUE, Color, GREEN, INK, LABEL, Layout, MARGIN, MUTED, PAPER, SERIES, SMALL, VERMILLION,
 };
-use crate::draw::text::fit;
+use crate::draw::text::{first_fit, fit};
 
 const STABLE: Color = Color(0xd3ece3);
 const METASTABLE: Fill = Fill::Hatched(Hatch::Rising, VERMILLION, Color(0xfbe3d3));
@@ -40,7 +40,7 @@ pub fn stability(input: &Stability, layout: Layout) -> String {
     let rect = Rect::new(MARGIN + 90.0, top, canvas.width() - 2.0 * MARGIN - 110.0, 380.0);
     let y = Axis::log_durations(input.shortest_ns, input.longest_ns, "trigger lasts");
     let wide = rect.w / input.loads.len().max(1) as f64;
-    let labels = input.loads.iter().map(|load| fit(&load.label, SMALL.size, false, wide - 9.0));
+    let labels = input.loads.iter().map(|load| fit(&load.label, SMALL.size, false, wide.max(90.0) - 9.0));
     let x = Axis { title: fit(&input.load, LABEL.size, false, rect.w), ..Axis::categories(labels) };
     let chart = Chart { rect, x, y };
     let mut taken = LabelLayout::default();
@@ -62,8 +62,9 @@ fn region(canvas: &mut Canvas, word: &str, rect: Rect) {
         _ => MUTED,
     };
     canvas.rect(rect, &Paint::solid(color));
-    let text = fit(word, SMALL.size, true, rect.w - 4.0);
-    canvas.text(rect.x + rect.w / 2.0, rect.y + 16.0, &text, &SMALL.bold().middle().color(PAPER));
+    let text = first_fit(&[word, &word[..word.ceil_char_boundary(1)]], SMALL.size, true, rect.w - 4.0)
+        .unwrap_or_default();
+    canvas.text(rect.x + rect.w / 2.0, rect.y + 16.0, text, &SMALL.bold().middle().color(PAPER));
 }
 
 /// Draws one load's column. For each trigger size, shades the trigger durations from which the system recovers and
