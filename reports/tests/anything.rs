@@ -181,8 +181,10 @@ proptest! {
         let failures = runs.iter().map(|run| Failure { run: *run, ..Failure::default() }).collect();
         let metrics = values.into_iter().map(|values| MetricOverSeeds { name: name.clone(), values });
         let input = Distributions { seeds, failures, metrics: metrics.collect(), ..Distributions::default() };
-        for svg in [Layout::Page, Layout::Phone].into_iter().flat_map(|layout| distributions::sheets(&input, layout)) {
- assert_eq!(broken(&svg), Vec::<String>::new());
-}
+        for layout in [Layout::Page, Layout::Phone] {
+            for svg in distributions::sheets(&input, layout) {
+                assert_eq!(broken(&svg), Vec::<String>::new());
+            }
+        }
     }
 }

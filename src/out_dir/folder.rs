@@ -68,7 +68,7 @@ impl Contents<'_> {
             Contents::Report => name == PAGE || is_chart && !is_of_study,
             Contents::Study(result) => [PAGE, RUNS, result].contains(&name) || is_of_study,
             Contents::Shard => name == MANIFEST,
-            Contents::Hunt => [PAGE, RUNS].contains(&name),
+            Contents::Hunt => name == RUNS || name == PAGE && cfg!(feature = "reports"),
             Contents::Other => false,
         }
     }

@@ -16,6 +16,7 @@ test('every card leads to a run, or to its story and its command', async (t) => 
   const { stderr } = spawnSync(process.env.SQUALL, ['play', '--site', site], { encoding: 'utf8' });
   if (stderr.includes("requires the page's engine")) return without(t, 'engine', stderr);
   const { address, stop } = await serveFolder(site);
+  t.after(stop);
   const { page, end } = await open(`${address}library.html`, {}, 'h1');
   const linksOf = (selector) => page.locator(selector).evaluateAll((all) => all.map(({ href }) => href));
   const cards = new Set();
@@ -33,5 +34,4 @@ test('every card leads to a run, or to its story and its command', async (t) => 
   }
   assert.deepEqual(broken, []);
   await end();
-  stop();
 });

@@ -64,7 +64,7 @@ export const openDebugger = (address, options) => open(`${address}${address.incl
 export async function open(address, options = {}, ready = 'html[data-player="ready"]') {
   const context = await (await launch()).newContext({ viewport: { width: 1280, height: 800 }, reducedMotion: 'reduce', ...options });
   // A busy machine is no failure.
-  context.setDefaultTimeout(Number(process.env.TMO ?? 90_000));
+  context.setDefaultTimeout(90_000);
   const page = await context.newPage();
   if (process.env.SQUALL_BUNDLE) await useBundle(context, process.env.SQUALL_BUNDLE);
   const trouble = [];

@@ -59,7 +59,7 @@ async function stepThrough(frame) {
   return [...found];
 }
 
-/** Whether the caption and Next fit the window together, and the caption has room for its text. */
+/** Whether the caption and Next fit the window together. */
 async function showsCaptionWithNext(frame) {
   // The playground of histories has neither.
   if ((await frame.locator('#l-next').count()) === 0) return true;

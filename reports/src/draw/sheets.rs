@@ -1,10 +1,11 @@
-//! Stacks the panels of a chart on as many 16:9 sheets as they need, or on one narrow sheet of any height.
+//! Stacks the panels of a chart on as many 16:9 sheets as they need, or on higher ones if they are narrow.
 
 use crate::draw::canvas::Canvas;
 use crate::draw::style::{Layout, MARGIN, MUTED, SMALL, WIDTH};
 
 /// The height of a slide as a fraction of its width.
 pub(crate) const ASPECT: f64 = 9.0 / 16.0;
+const NARROW_HEIGHT_MAX: f64 = 1600.0;
 const BOTTOM_MARGIN: f64 = 8.0;
 
 /// A chart whose sheets all begin with the same heading.
@@ -27,7 +28,8 @@ impl<'a> Sheets<'a> {
         if let Some((canvas, top)) = self.sheets.last_mut() {
             let mut longer = canvas.clone();
             let bottom = draw(&mut longer, *top);
-            if self.layout != Layout::Page || bottom + BOTTOM_MARGIN <= WIDTH * ASPECT {
+            let height_max = if self.layout == Layout::Page { WIDTH * ASPECT } else { NARROW_HEIGHT_MAX };
+            if bottom + BOTTOM_MARGIN <= height_max {
                 *canvas = longer;
                 *top = bottom;
                 return;

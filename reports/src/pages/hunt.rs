@@ -38,7 +38,7 @@ impl FailureSection {
             section {
                 h2 { (self.title) }
                 p { "Step through its shortest run, in this page's folder: " code { (self.command) } }
-                @if self.wide.is_empty() { p.aside { "There is no picture, because a second run differs from the one that failed." } }
+                @if self.wide.is_empty() { p.aside { "There is no picture, because Squall cannot repeat this run exactly." } }
                 (figures(&self.wide, &self.narrow))
             }
         }

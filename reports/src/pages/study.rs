@@ -11,17 +11,17 @@ pub(crate) struct Figure {
     pub wide: Vec<String>,
     /// Their replacement on a phone.
     pub narrow: Vec<String>,
+    /// Whether the page shows only the first sheet until the reader opens the others.
+    pub is_folded: bool,
 }
 
 impl Figure {
-    /// The sheets of a chart that the page shows at first. The reader can open the others.
-    const SHEETS_OPEN: usize = 2;
-
     fn html(&self) -> Html {
-        let (open, folded) = self.wide.split_at(self.wide.len().min(Figure::SHEETS_OPEN));
+        let [(wide, more_wide), (narrow, more_narrow)] =
+            [&self.wide, &self.narrow].map(|all| all.split_at(if self.is_folded { 1 } else { all.len() }));
         html! {
-            (figure(open, &self.narrow))
-            @if !folded.is_empty() { details.wide { summary { "More of this chart" } (figure(folded, &[])) } }
+            (figure(wide, narrow))
+            @if more_wide.len() + more_narrow.len() > 0 { details { summary { "More metrics" } (figure(more_wide, more_narrow)) } }
         }
     }
 }

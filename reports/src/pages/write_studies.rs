@@ -73,7 +73,7 @@ impl Chart {
         draw: impl Fn(Layout) -> Sheets,
     ) -> Chart {
         let [wide, narrow] = [Layout::Page, Layout::Phone].map(|layout| Vec::from_iter(draw(layout)));
-        Chart { stem, figure: Figure { wide, narrow }, is_whole: true }
+        Chart { stem, figure: Figure { wide, narrow, is_folded: false }, is_whole: true }
     }
 
     /// Each curve is a chart of its own.
@@ -129,10 +129,9 @@ pub fn write_exploration(
     answer: &Answer,
     folder: &Path,
 ) -> Result<Vec<PathBuf>, ReportError> {
-    let charts = vec![
-        Chart::new("infection", |layout| infection(input, layout)),
-        Chart::new("distributions", |layout| distributions::sheets(input, layout)),
-    ];
+    let mut metrics = Chart::new("distributions", |layout| distributions::sheets(input, layout));
+    metrics.figure.is_folded = true;
+    let charts = vec![Chart::new("infection", |layout| infection(input, layout)), metrics];
     let row = |failure: &Failure| {
         let seed = input.seeds.get(failure.run).map_or_else(String::new, u64::to_string);
         vec![seed, failure.check.clone(), failure.detail.clone(), failure.replay.clone()]

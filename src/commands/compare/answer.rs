@@ -16,8 +16,8 @@ pub(super) fn answer(findings: &Findings) -> Vec<String> {
         let start = found.conclusions.len().saturating_sub(found.passages.len().max(1));
         sentences.extend_from_slice(&found.conclusions[start..]);
     } else if sentences.is_empty() && findings.curves.all.is_empty() {
-        sentences.push(match phase_table::table(found) {
-            Some(table) => phase_table::trade_off(&table),
+        sentences.push(match phase_table::table(found).as_ref().and_then(phase_table::trade_off) {
+            Some(sentence) => sentence,
             None if findings.metrics.is_empty() => {
                 found.few_seeds_note().unwrap_or("no metric differs clearly between the candidates".into())
             }

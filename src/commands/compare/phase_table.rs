@@ -75,8 +75,8 @@ pub fn metric_names(table: &PhaseTable) -> Vec<String> {
     [during, before, after].into_iter().flat_map(of_phase).collect()
 }
 
-/// Summarizes each system's trade-off in one sentence.
-pub fn trade_off(table: &PhaseTable) -> String {
+/// Summarizes each system's trade-off in one sentence, if the table has its figures.
+pub fn trade_off(table: &PhaseTable) -> Option<String> {
     let shown = |name: &str, system: usize| {
         let measure = table.measures.iter().find(|measure| measure.name == name)?;
         // Use the "during" phase (index 1) if there is a fault, otherwise the whole run.
@@ -95,7 +95,8 @@ pub fn trade_off(table: &PhaseTable) -> String {
         Some(format!("{name} {cost}, and {} of its reads are stale", shown("stale reads", index)?))
     };
     let systems: Vec<String> = table.systems.iter().enumerate().filter_map(system).collect();
-    format!("{}: {}.", if faulty { "During the fault" } else { "Without a fault" }, systems.join("; "))
+    let time = if faulty { "During the fault" } else { "Without a fault" };
+    (!systems.is_empty()).then(|| format!("{time}: {}.", systems.join("; ")))
 }
 
 /// Formats the table, with a line for each measure and system. Systems that all agree share a line.

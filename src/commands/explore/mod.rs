@@ -108,8 +108,9 @@ pub fn write_result(folder: &Folder, loaded: &ValidScenario, result: &Exploratio
     let bounds = result.runs.first().zip(result.runs.last());
     let seeds = bounds
         .map_or_else(String::new, |(first, last)| format!(" --seeds {}..{}", first.seed, last.seed + 1));
-    let answer = screen(loaded, result, false)
-        .for_page(command("explore", &loaded.name, &loaded.overrides, None) + &seeds);
+    let mut screen = screen(loaded, result, false);
+    screen.caveats.extend(loaded.scenario.model.caveat().map(String::from));
+    let answer = screen.for_page(command("explore", &loaded.name, &loaded.overrides, None) + &seeds);
     charts::write_exploration(
         loaded,
         result,

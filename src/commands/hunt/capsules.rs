@@ -49,7 +49,7 @@ impl<'a> HuntOutput<'a> {
 
     /// Writes the report, whose commands name the capsules as they are called in the folder.
     pub fn write_page(&self, report: &Report<'_>, replay: String) -> Result<(), CliError> {
-        let answer = Report { files: &self.files, all: false, ..*report }.for_page(replay);
+        let answer = Report { files: &self.files, ..*report }.for_page(replay);
         let failures = Vec::from_iter(report.found.bugs.iter().zip(self.files.iter().map(String::as_str)));
         charts::write_hunt(report.name, &answer, &failures, self.dir)
     }

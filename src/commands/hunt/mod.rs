@@ -273,7 +273,7 @@ impl<'a> Findings<'a> {
         let Some(folder) = &self.folder else { return };
         tables::write_hunt(folder.dir, report.loaded, report.found);
         let is_written = deferred_errors::defer(folder.write_page(report, replay)).is_some();
-        campaign::announce_report(Some(folder.dir).filter(|_| is_written && cfg!(feature = "reports")));
+        campaign::announce_report((is_written && cfg!(feature = "reports")).then_some(folder.dir));
     }
 
     fn files(&self) -> Vec<String> {

@@ -131,7 +131,12 @@ impl Report<'_> {
         let tried = Block::from(table) + tried.gaps(&self.loaded.scenario, true);
         // A diagnosis quotes logs.
         let diagnosis = broken.as_deref().map(|text| sharing::omission().unwrap_or(text));
-        Answer { verdict: Some(self.verdict()), ..self.screen("", tried, diagnosis).for_page(replay) }
+        let mut screen = self.screen("", tried, diagnosis);
+        if matches!(self.stopped, Some(Stop::Signal)) {
+            screen.answer.insert(0, "stopped early: the results cover only the finished runs".into());
+        }
+        screen.caveats.extend(self.loaded.scenario.model.caveat().map(String::from));
+        Answer { verdict: Some(self.verdict()), ..screen.for_page(replay) }
     }
 
     /// `diagnosis` says why the system does not run without faults.

@@ -2,6 +2,7 @@
 
 use scenarios::format::escape::quoted;
 use scenarios::runner::replay;
+use sim_core::types::number::percent_trimmed;
 
 use super::{Plan, Spec};
 
@@ -23,7 +24,7 @@ pub(super) fn command(plan: &Plan, overrides: &[String], threshold: Option<(&str
     }
     if let Some((check, tolerance)) = threshold {
         option("--threshold", check);
-        option("--tolerance", &format!("{}%", 100.0 * tolerance));
+        option("--tolerance", &percent_trimmed(tolerance, 9));
     }
     if let Some(objective) = objective {
         option(if objective.minimize { "--minimize" } else { "--maximize" }, &objective.metric);

@@ -48,6 +48,7 @@ fn assert_repeats(dir: &Path) {
         .current_dir(dir)
         .output()
         .unwrap();
+    assert!(!command.contains("9999"), "{command}");
     assert!(again.status.code() < Some(2), "{command}: {again:?}");
     assert_eq!(words_of(&read(dir, "again/report.html")), words_of(&page), "{command}");
 }
@@ -62,7 +63,7 @@ fn a_report_has_the_words_of_the_terminal_and_the_command_that_repeats_it() {
         format!("{QUORUM} --vary r=1,2 --vary w=1,2 --metric least:p99,messages --require availability>50%"),
         format!("{QUORUM} --vary loss=0%..9% --vary r=1,2 --latin 3 --pareto p99,messages --minimize p99 --halving"),
         format!("{QUORUM} --vary r=1..3 --threshold"),
-        format!("{QUORUM} --vary latency=1ms..90ms:3 --threshold p99<80ms --tolerance 30%"),
+        format!("{QUORUM} --vary latency=1ms..90ms:3 --threshold p99<80ms --tolerance 29%"),
         "metastable lesson/retry-storm --seeds 1 --load rate=3/s --tolerance 90%".into(),
         "hunt lesson/raft-election --set bug=IgnoresLogs --runs 1".into(),
     ]
@@ -70,7 +71,7 @@ fn a_report_has_the_words_of_the_terminal_and_the_command_that_repeats_it() {
     .enumerate()
     {
         let dir = folder(&format!("experiments/report-{index}"));
-        assert_same_words(&dir, line);
+        assert!(!assert_same_words(&dir, line).contains("fault: ."), "{line}");
         assert_repeats(&dir);
     }
 }

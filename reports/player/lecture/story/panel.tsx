@@ -89,7 +89,8 @@ export function Story({ page, header }: { page: LecturePage; header: PageHeader 
             {header.changes.map((change, index) => (
               <li key={index}>
                 <Offer page={page} change={change} />
-                <Pointing text={change.effect} />
+                {/* The page's charts are of the unchanged run. */}
+                <Prose text={change.effect.replace(new RegExp(POINTERS, 'g'), '')} />
               </li>
             ))}
           </ul>

@@ -69,7 +69,8 @@ export const verdict = (pattern) => async (player) => {
 export const messages = (count) => async (player) => {
   await player.seek('0s');
   const seen = new Set();
-  for (let caption = ''; !caption.includes('The run ends'); caption = await player.caption()) {
+  for (let before = null; before !== player.page.url();) {
+    before = player.page.url();
     for (const own of await player.page.$$eval('[data-flight]', (all) => all.map(({ dataset }) => dataset.flight)))
       seen.add(own);
     await player.press('ArrowRight');

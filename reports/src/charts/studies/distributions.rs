@@ -28,7 +28,6 @@ const PANEL_HEIGHT: f64 = 228.0;
 const GAP: f64 = 34.0;
 /// Maximum number of metrics drawn.
 const METRICS_MAX: usize = 30;
-const PHONE_METRICS_MAX: usize = 6;
 
 /// Draws the metric distributions of an exploration (one scenario run with many seeds).
 #[must_use]
@@ -47,10 +46,9 @@ pub fn sheets(input: &Distributions, layout: Layout) -> Vec<String> {
         .map(|metric| (metric, finite(metric)))
         .filter(|(metric, values)| varies(values) && !is_per_client(&metric.name))
         .collect();
-    let (columns, most) =
-        if layout == Layout::Phone { (1, PHONE_METRICS_MAX) } else { (COLUMNS, METRICS_MAX) };
+    let columns = if layout == Layout::Phone { 1 } else { COLUMNS };
     let width = (layout.width() - 2.0 * MARGIN - GAP * (columns - 1) as f64) / columns as f64;
-    for row in shown[..shown.len().min(most)].chunks(columns) {
+    for row in shown[..shown.len().min(METRICS_MAX)].chunks(columns) {
         sheets.add(&|canvas, top| {
             for (column, (metric, values)) in row.iter().enumerate() {
                 let x = MARGIN + column as f64 * (width + GAP);
@@ -59,8 +57,8 @@ pub fn sheets(input: &Distributions, layout: Layout) -> Vec<String> {
             top + PANEL_HEIGHT
         });
     }
-    if shown.len() > most {
-        sheets.note(&format!("and {} more metrics", shown.len() - most));
+    if shown.len() > METRICS_MAX {
+        sheets.note(&format!("and {} more metrics", shown.len() - METRICS_MAX));
     }
     sheets.finish(&format!("Distributions over seeds of {scenario}"), &summary_line)
 }

@@ -2,6 +2,7 @@
 
 use scenarios::format::build_id::program;
 use scenarios::format::escape::{file_argument, quoted};
+use sim_core::types::number::percent_trimmed;
 
 use super::Study;
 use super::plan::DEFAULT_SEEDS;
@@ -48,10 +49,10 @@ pub(super) fn command(study: &Study) -> String {
         option("--baseline", baseline);
     }
     if plan.precision != defaults.precision {
-        option("--precision", &format!("{}%", 100.0 * plan.precision.unwrap_or(0.0)));
+        option("--precision", &percent_trimmed(plan.precision.unwrap_or(0.0), 9));
     }
     if plan.margin != defaults.margin.unwrap_or(MARGIN) {
-        option("--margin", &format!("{}%", 100.0 * plan.margin));
+        option("--margin", &percent_trimmed(plan.margin, 9));
     }
     if plan.seeds != (1..defaults.seeds.unwrap_or(DEFAULT_SEEDS).saturating_add(1)) {
         option("--seeds", &format!("{}..{}", plan.seeds.start, plan.seeds.end));

@@ -75,15 +75,25 @@ function splits(box: Box, em: number, { isVertical, hasChips }: Style): Split[] 
   return [below(0.46, 1), below(0.62, 0.96), beside(0.7, 0.93), ...corners];
 }
 
-function arrangements(series: Series, slots: Slot[][], box: Box, em: number, style: Style) {
-  const columns = measure(slots, ({ service, label }) =>
-    turnSize(style, service ? cardSize(service, style) : label ? labelSize(series, label, style) : PASSING),
-  );
+/** The parts of a layout that do not depend on the picture's size. */
+function measured(series: Series, hasChips: boolean) {
+  const { columns: slots, chains } = columnsOf(series.graph);
+  const sizeOf = (style: Style, { service, label }: Slot) =>
+    turnSize(style, service ? cardSize(service, style) : label ? labelSize(series, label, style) : PASSING);
+  const styles = [false, true]
+    .flatMap((isCompact) => [false, true].map((isVertical) => ({ isCompact, isVertical, hasChips })))
+    .map((style) => ({ style, columns: measure(slots, (slot) => sizeOf(style, slot)) }));
+  return { series, chains, styles };
+}
+
+type Measured = ReturnType<typeof measured>;
+
+function arrangements(series: Series, box: Box, em: number, { style, columns }: Measured['styles'][number]) {
   const detail = !style.isCompact ? 1 : series.graph.services.length <= FEW ? 0.42 : 0.95;
   const direction = style.isVertical === box.height > box.width ? 1 : 0.85;
   return splits(box, em, style).flatMap(({ area, charts, corner, merit }) => {
     // Each row has at least two layers.
-    const length = corner ? 1 : Math.min(BANDS_MAX, Math.max(1, (slots.length + 1) >> 2));
+    const length = corner ? 1 : Math.min(BANDS_MAX, Math.max(1, (columns.length + 1) >> 2));
     return Array.from({ length }, (_, folds) => {
       const room = { area: turnBox(style, area), corner: corner && turnSize(style, corner), bands: folds + 1 };
       const unit = unitOf(columns, room, em * (style.hasChips ? 1.45 : 1.15));
@@ -94,30 +104,29 @@ function arrangements(series: Series, slots: Slot[][], box: Box, em: number, sty
 }
 
 /** The best arrangement, among those with readable text if there is one. */
-function choose(series: Series, slots: Slot[][], box: Box, em: number, hasChips: boolean) {
-  const all = [false, true]
-    .flatMap((isCompact) => [false, true].map((isVertical) => ({ isCompact, isVertical, hasChips })))
-    .flatMap((own) => arrangements(series, slots, box, em, own));
+function choose({ series, styles }: Measured, box: Box, em: number) {
+  const all = styles.flatMap((own) => arrangements(series, box, em, own));
   const readable = all.filter(({ unit }) => unit >= UNIT_MIN);
   return (readable.length > 0 ? readable : all).reduce((best, next) => (next.score > best.score ? next : best));
 }
 
 /** The least size with readable text. The picture grows in height alone as long as that helps. */
-function sizeIn(series: Series, room: Size, em: number, hasChips: boolean): Size {
-  const { columns: slots } = columnsOf(series.graph);
-  const unitAt = (size: Size) => choose(series, slots, { x: 0, y: 0, ...size }, em, hasChips).unit;
+function sizeIn(graph: Measured, room: Size, em: number): Size {
   const grown = (across: number, down: number) => ({
     width: room.width * GROWTH ** across,
     height: room.height * GROWTH ** down,
   });
-  const steps = Array.from({ length: GROWTH_STEPS + 1 }, (_, step) => step);
-  const across = steps.find((step) => unitAt(grown(step, step + HEIGHT_STEPS)) >= UNIT_MIN) ?? GROWTH_STEPS;
-  return grown(across, steps.find((step) => unitAt(grown(across, step)) >= UNIT_MIN) ?? GROWTH_STEPS);
+  const isReadable = (across: number, down: number) =>
+    choose(graph, { x: 0, y: 0, ...grown(across, down) }, em).unit >= UNIT_MIN;
+  let [across, down] = [0, 0];
+  while (across < GROWTH_STEPS && !isReadable(across, across + HEIGHT_STEPS)) across += 1;
+  while (down < across + HEIGHT_STEPS && !isReadable(across, down)) down += 1;
+  return grown(across, down);
 }
 
-function layOut(series: Series, box: Box, em: number, hasChips: boolean): Layout {
-  const { columns: slots, chains } = columnsOf(series.graph);
-  const { style, area, charts, columns, room, unit } = choose(series, slots, box, em, hasChips);
+function layOut(graph: Measured, box: Box, em: number): Layout {
+  const { series, chains } = graph;
+  const { style, area, charts, columns, room, unit } = choose(graph, box, em);
   const spots = place(columns, room, unit);
   const layout: Layout = { ...style, unit, area, charts, cards: new Map(), routes: new Map() };
   for (const [{ service, label: edge }, spot] of spots) {
@@ -130,9 +139,9 @@ function layOut(series: Series, box: Box, em: number, hasChips: boolean): Layout
     layout.routes.set(edge, {
       ...labelRoom(series, edge, style),
       curve: curve.map((point) => turnPoint(style, point)),
-      label: ahead(hasBreaker(edge) && !hasChips ? (SWITCH * unit) / 2 : 0),
+      label: ahead(hasBreaker(edge) && !style.hasChips ? (SWITCH * unit) / 2 : 0),
       breaker: ahead((SWITCH * unit - spot.width) / 2),
-      cut: ahead(hasChips ? 0 : spot.width / 2 + unit * 0.45),
+      cut: ahead(style.hasChips ? 0 : spot.width / 2 + unit * 0.45),
     });
   }
   return layout;
@@ -149,7 +158,10 @@ function remembered<Room extends Size, Result>(result: (room: Room, em: number) 
 }
 
 /** The size that a run's picture needs in a room, and its layout for a size. */
-export const layoutsOf = (series: Series, hasChips: boolean) => ({
-  sizeIn: remembered((room: Size, em) => sizeIn(series, room, em, hasChips)),
-  layoutOf: remembered((box: Box, em) => layOut(series, box, em, hasChips)),
-});
+export function layoutsOf(series: Series, hasChips: boolean) {
+  const graph = measured(series, hasChips);
+  return {
+    sizeIn: remembered((room: Size, em) => sizeIn(graph, room, em)),
+    layoutOf: remembered((box: Box, em) => layOut(graph, box, em)),
+  };
+}
