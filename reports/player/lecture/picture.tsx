@@ -34,6 +34,11 @@ export function Picture({ page, hands, em }: { page: LecturePage; hands: Hands; 
   useLayoutEffect(() => {
     if (svg.current) describe(svg.current, page, hands);
   });
+  // A phone has the tools below the picture, where a tool's targets may be out of sight.
+  useLayoutEffect(() => {
+    const isAimed = hands.tool !== null && hands.tool !== 'Edit' && innerWidth < PHONE_WIDTH;
+    if (isAimed) view.current?.scrollIntoView({ block: 'nearest' });
+  }, [hands.tool]);
   const { line, handlers } = usePointer(hands);
   const pressed = (event: KeyboardEvent) => {
     const target = targetOf(event);

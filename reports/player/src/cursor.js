@@ -126,7 +126,8 @@ export class Cursor {
   }
 
   turn() {
-    this.frame = requestAnimationFrame((now) => this.advance(now));
+    // In a frame that loads late, Chromium's time of an animation frame lags behind this clock.
+    this.frame = requestAnimationFrame(() => this.advance(performance.now()));
   }
 
   advance(now) {

@@ -1,10 +1,11 @@
 // The editor of services reaches every call, pool, store and topic, and each of its changes can be undone alone.
 
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { lecture } from './lecture.js';
-import { close } from './page.js';
+import { close, folder } from './page.js';
 import { serve } from './server.js';
 import { editorOf, fingerprint, saved, shownBy, type } from './state.js';
 
@@ -106,6 +107,21 @@ test('pools, stores, topics and the calls within other steps have fields', async
   const lines = ['orders.pools.connections.timeout=200ms', 'postgres.replicas=5', 'num_partitions=2'];
   assert.equal(await shownBy(page), shopWith(...lines, 'events->mail=[Timeout(10ms)]'));
   await player.end();
+});
+
+test('a changed file keeps its opening comment, but not what to look for', async () => {
+  const file = join(folder, 'cafe.yaml');
+  writeFileSync(
+    file,
+    '# My cafe.\n#\n# Look for: No queue.\nservices:\n  web: {workers: 4, work: 10ms}\nload: 5/s\nduration: 2s\n',
+  );
+  const own = await serve(file);
+  const player = await lecture(own.address);
+  await player.touch('#l-edit');
+  await editorOf(player).choose('web');
+  await editorOf(player).enter('Capacity', 'Workers', '1');
+  assert.match(readFileSync(await saved(player.page, '#s-save'), 'utf8'), /^# My cafe\.\n(?!.*No queue)/s);
+  await Promise.all([player.end(), own.stop()]);
 });
 
 test('a viewer builds a graph from nothing, adds a fault, and saves it as YAML', async () => {

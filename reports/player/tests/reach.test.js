@@ -2,9 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { loaded } from './course.js';
 import { SMALL_SCREENS } from './fit.js';
 import { lecture } from './lecture.js';
-import { close, openDebugger, report } from './page.js';
+import { close, open, openDebugger, report } from './page.js';
 import { serve } from './server.js';
 
 const course = await serve();
@@ -32,6 +33,23 @@ test('a few Tabs reach Next and Write, and the caption stays in sight', async ()
     }
     await player.end();
   }
+});
+
+test('a player that loads long after its lesson moves at once', async () => {
+  const { page, end } = await open(
+    `${course.address}lessons/consistency.html`,
+    { reducedMotion: 'no-preference' },
+    'h1',
+  );
+  const frame = await loaded(page.locator('iframe[title$="puzzle/cap-old-value"]'));
+  // Such a frame's animations have another time than its clock.
+  await frame.evaluate(() => {
+    const request = requestAnimationFrame;
+    globalThis.requestAnimationFrame = (callback) => request((now) => callback(now - 3_600_000));
+  });
+  await frame.click('#l-next');
+  await frame.waitForFunction(() => !location.hash.startsWith('#t=0s'));
+  await end();
 });
 
 test('a phone shows every log, of five servers and of seven', async () => {

@@ -54,6 +54,12 @@ enum Section {
 const HEADINGS: [(&str, Section); 3] =
     [("Source:", Section::Source), ("Look for:", Section::LookFor), ("Change next:", Section::Changes)];
 
+/// Returns the lines of a comment that still hold after a change: all before `Look for:` or `Change next:`.
+pub(crate) fn story_of(comment: &str) -> String {
+    let is_about_run = |line: &str| HEADINGS[1..].iter().any(|(name, _)| line.trim().starts_with(name));
+    Vec::from_iter(comment.lines().take_while(|line| !is_about_run(line))).join("\n").trim_end().into()
+}
+
 impl Header {
     /// Parses the header of a library file. Returns an empty header if there is no such file.
     #[must_use]

@@ -5,7 +5,7 @@ use sim_core::env::fingerprint::content_hash;
 
 use crate::format::arrivals::{Arrivals, Layout, has_many_times, serialize_apart};
 use crate::format::error::ScenarioError;
-use crate::format::header_comment::Header;
+use crate::format::header_comment::{Header, story_of};
 use crate::format::ignored::{self, Dropped};
 use crate::format::library::{self, comment_of};
 use crate::format::schema::{CheckSpec, Expect, LimitsSpec, Scenario};
@@ -61,10 +61,12 @@ impl ValidScenario {
         self.seed.or(self.scenario.seed).unwrap_or(1)
     }
 
-    /// Returns a scenario file in RON that repeats the run with `seed`, overrides included.
+    /// Returns a scenario file in RON that repeats the run with `seed`, overrides included, with its story.
     #[must_use]
     pub fn text_with_seed(&self, seed: u64) -> String {
-        Scenario { seed: Some(seed), ..self.scenario.clone() }.to_short_text()
+        let story = marked(&story_of(&comment_of(&self.text)), "//");
+        story
+            + &Scenario { seed: Some(seed), expect: self.expects(), ..self.scenario.clone() }.to_short_text()
     }
 
     /// Returns the path for which a name in the user's overrides stands.

@@ -34,7 +34,10 @@ pub(crate) fn sheets(input: &Comparison, layout: Layout) -> Vec<String> {
         |canvas: &mut Canvas| heading(canvas, "distributions per candidate", &input.title, &subtitle) + 10.0;
     let mut sheets = Sheets::new("candidates", layout, &head);
     let rows: Vec<_> =
-        fit_distinct(&input.labels, SMALL.bold(), ROW.label_width(layout)).into_iter().enumerate().collect();
+        fit_distinct(&input.labels, SMALL.bold(), ROW.with_room_for(&input.labels).label_width(layout))
+            .into_iter()
+            .enumerate()
+            .collect();
     for metric in input.shown().take(METRICS_MAX) {
         for rows in rows.chunks(ROWS_MAX) {
             sheets.add(&|canvas, top| panel(canvas, input, metric, rows, top));
@@ -61,7 +64,7 @@ fn panel(
         &fit(&title, LABEL.size, true, canvas.width() - 2.0 * MARGIN),
         &LABEL.bold(),
     );
-    let places = ROW.rows(canvas, top + 26.0, rows.len());
+    let places = ROW.with_room_for(&input.labels).rows(canvas, top + 26.0, rows.len());
     let x = Axis::spanning(min / size, max / size, 6, "");
     let chart = Chart { rect: places.rect, x, y: Axis::unlabelled(1.0) };
     chart.grid(canvas);

@@ -38,7 +38,7 @@ pub(crate) fn sheets(input: &Comparison, layout: Layout) -> Vec<String> {
     );
     let head = |canvas: &mut Canvas| heading(canvas, "paired differences", &input.title, &subtitle) + 10.0;
     let mut sheets = Sheets::new("effect", layout, &head);
-    let labels = fit_distinct(&input.labels, SMALL, ROW.label_width(layout));
+    let labels = fit_distinct(&input.labels, SMALL, ROW.with_room_for(&input.labels).label_width(layout));
     let shown: Vec<&ComparedMetric> = input.shown().collect();
     if shown.is_empty() {
         return Vec::new();
@@ -85,7 +85,7 @@ fn panel(
     let room = right - MARGIN - SMALL.width(&baseline) - 12.0;
     canvas.text(MARGIN, top + 16.0, &fit(&name, LABEL.size, true, room), &LABEL.bold());
     canvas.text(right, top + 16.0, &baseline, &SMALL.color(MUTED).end());
-    let rows = ROW.rows(canvas, top + 44.0, others.len());
+    let rows = ROW.with_room_for(&input.labels).rows(canvas, top + 44.0, others.len());
     let mut axis = Axis::spanning(min / size, max / size, 5, "");
     axis.title =
         format!("difference{}", if unit.is_empty() { String::new() } else { format!(" ({})", unit.trim()) });
@@ -236,6 +236,16 @@ mod tests {
         assert_eq!(sheets(&input, Layout::Page).len(), 1);
         input.metrics.extend(vec![overall; METRICS_MAX]);
         assert_eq!(input.shown().count(), METRICS_MAX);
+    }
+
+    #[test]
+    fn a_long_label_takes_room_from_the_plot() {
+        let labels =
+            ["2", "0"].map(|count| format!("orders.pay.retries={count} pay.replicas={count}")).to_vec();
+        assert!(
+            sheets(&Comparison { labels, ..sample() }, Layout::Page)[0]
+                .contains(">orders.pay.retries=0 pay.replicas=0<")
+        );
     }
 
     #[test]

@@ -1,13 +1,15 @@
 //! The rows of a panel. Each has a label, a plot and numbers: side by side, or on a phone one below another.
 
 use crate::draw::canvas::{Canvas, Rect, Type};
-use crate::draw::style::{Layout, MARGIN};
+use crate::draw::style::{Layout, MARGIN, SMALL};
 use crate::draw::text::fit;
 
 /// The height of a row's two lines of text on a phone.
 const TEXT_HEIGHT: f64 = 42.0;
 /// The space between the plot and the texts beside it.
 const GAP: f64 = 14.0;
+
+const LABELS_MAX: f64 = 360.0;
 
 /// The measures of a row on a wide page, in pixels.
 #[derive(Clone, Copy)]
@@ -19,6 +21,12 @@ pub(super) struct RowShape {
 }
 
 impl RowShape {
+    /// Takes room for long labels from the plot.
+    pub fn with_room_for(self, labels: &[String]) -> RowShape {
+        let widest = labels.iter().map(|label| SMALL.bold().width(label)).fold(0.0, f64::max);
+        RowShape { labels: (widest + GAP).clamp(self.labels, LABELS_MAX), ..self }
+    }
+
     /// Returns the most that a label may take.
     pub fn label_width(self, layout: Layout) -> f64 {
         if layout == Layout::Phone { layout.width() - 2.0 * MARGIN } else { self.labels - GAP }
