@@ -44,7 +44,7 @@ let browser = null;
 export const firefoxPath = () => installed(['firefox-esr', 'firefox']);
 // This channel drives an ordinary Firefox, over WebDriver BiDi. From 1.65 on, Playwright sends a command that Firefox
 // ESR 153 lacks, so package.json has an earlier version.
-export const launchFirefox = () => firefox.launch({ channel: 'moz-firefox', executablePath: firefoxPath(), downloadsPath: DOWNLOADS });
+export const launchFirefox = () => firefox.launch({ channel: 'moz-firefox', executablePath: firefoxPath(), downloadsPath: DOWNLOADS, firefoxUserPrefs: { 'ui.prefersReducedMotion': 1 } });
 /** `SQUALL_BROWSER=firefox` runs a file's tests in Firefox. */
 export const IS_FIREFOX = process.env.SQUALL_BROWSER === 'firefox';
 export const launch = async () => (browser ??= await (IS_FIREFOX ? launchFirefox() : chromium.launch({ executablePath: browserPath() })));

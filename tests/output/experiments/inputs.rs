@@ -75,10 +75,10 @@ fn the_workflow_of_the_manual_fails_only_in_its_merge() {
 
 #[test]
 fn a_fix_that_is_saved_from_a_link_keeps_its_story_and_expects_no_failure() {
-    let dir = crate::common::folder("experiments/saved-fix");
+    let dir = folder("experiments/saved-fix");
     let link = "#version=2&scenario=lesson/quorum-stale-read&set=model.Quorum.r%3DAll";
-    let saved = super::text_in(&dir, &format!("show {link} --format yaml"));
+    let saved = text_in(&dir, &format!("show {link} --format yaml"));
     assert!(saved.starts_with("# ") && !saved.contains("Look for"), "{saved}");
-    std::fs::write(dir.join("fix.yaml"), saved).unwrap();
-    assert!(super::run_in(&dir, "run fix.yaml").status.success());
+    fs::write(dir.join("fix.yaml"), saved).unwrap();
+    assert!(run_in(&dir, "run fix.yaml").status.success());
 }

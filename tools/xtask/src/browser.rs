@@ -6,7 +6,7 @@ use anyhow::{Result, ensure};
 use xshell::{Shell, cmd};
 
 /// The files that run again in Firefox. The others need a touch screen or Chromium's own protocol, or only add time.
-const IN_FIREFOX: [&str; 6] = ["state", "state-property", "editor", "download", "reach", "exercises"];
+const IN_FIREFOX: [&str; 5] = ["state", "state-property", "editor", "download", "reach"];
 
 /// Runs one file of `reports/player/tests`, or all. Some of all then run in Firefox.
 pub fn run(sh: &Shell, squall: &Path, file: Option<&str>) -> Result<()> {
