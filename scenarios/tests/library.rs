@@ -1,7 +1,19 @@
 //! Tests the records and metrics of library scenarios.
 
+use scenarios::format::library;
+use scenarios::format::schema::CheckSpec;
 use scenarios::resolve::load;
 use scenarios::runner::{RunOptions, run};
+
+/// The page's engine is built without the feature `programs`, which registers all other checks.
+#[test]
+fn scenarios_of_built_in_models_have_only_built_in_checks() {
+    for name in library::names() {
+        let loaded = load(name, &[]).unwrap_or_else(|error| panic!("{error}"));
+        let is_registered = |check: &CheckSpec| matches!(check, CheckSpec::Own(_));
+        assert!(!loaded.scenario.all_checks().any(is_registered), "{name}");
+    }
+}
 
 /// The step that violates an invariant is fully recorded, so charts also show the second leader.
 #[test]
