@@ -23,9 +23,17 @@ impl LabelLayout {
     }
 
     /// Returns the number of occupied areas that overlap `rect`.
-    #[must_use]
-    pub fn hits(&self, rect: &Rect) -> usize {
+    fn hits(&self, rect: &Rect) -> usize {
         self.0.iter().filter(|taken| taken.overlaps(rect)).count()
+    }
+
+    /// Marks `rect` as occupied if it is free, and returns whether it was.
+    pub fn claim(&mut self, rect: Rect) -> bool {
+        let is_free = self.hits(&rect) == 0;
+        if is_free {
+            self.add(rect);
+        }
+        is_free
     }
 
     /// Picks the first candidate position with the fewest overlaps inside `bounds`, and marks it as occupied. Returns

@@ -192,8 +192,7 @@ fn dots(canvas: &mut Canvas, input: &Sweep, index: usize, name: &str, top: f64) 
         });
         let (x, y, text, look) =
             (chart.at_x(at.0), chart.at_y(at.1) - 12.0, short(value / size), SMALL.middle().halo());
-        if taken.hits(&look.extent(x, y, &text)) == 0 {
-            taken.add(look.extent(x, y, &text));
+        if taken.claim(look.extent(x, y, &text)) {
             canvas.text(x, y, &text, &look);
         }
     }

@@ -97,9 +97,8 @@ fn labels(canvas: &mut Canvas, input: &Sweep, taken: &mut LabelLayout, at: impl 
             [(12.0, -10.0, look), (-12.0, -10.0, look.end()), (12.0, 20.0, look), (-12.0, 20.0, look.end())];
         for (dx, dy, look) in spots {
             let extent = look.extent(x + dx, y + dy, &text);
-            if taken.hits(&extent) == 0 && extent.x > MARGIN && extent.right() < canvas.width() - MARGIN {
+            if extent.x > MARGIN && extent.right() < canvas.width() - MARGIN && taken.claim(extent) {
                 canvas.text(x + dx, y + dy, &text, &look);
-                taken.add(extent);
                 break;
             }
         }

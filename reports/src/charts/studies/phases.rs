@@ -108,9 +108,7 @@ fn panel(canvas: &mut Canvas, table: &PhaseTable, measure: &Measure, rect: Rect)
                 // A label rises above its neighbour's, if they are too wide to stand side by side.
                 let (x, look) = (chart.at_x(x), SMALL.middle().halo());
                 let heights = [5.0, 21.0].map(|above| chart.at_y(mean + ci95) - above);
-                let is_free = |y: &f64| taken.hits(&look.extent(x, *y, &shown)) == 0;
-                if let Some(y) = heights.into_iter().find(is_free) {
-                    taken.add(look.extent(x, y, &shown));
+                if let Some(y) = heights.into_iter().find(|y| taken.claim(look.extent(x, *y, &shown))) {
                     canvas.text(x, y, &shown, &look);
                 }
             });

@@ -107,8 +107,7 @@ fn draw_column(
         let up = if i % 2 == 0 && y - 24.0 > chart.rect.y { y - 8.0 } else { y + 24.0 };
         let look = SMALL.middle().color(INK).halo();
         let extent = look.extent(chart.at_x(x), up, &text);
-        if taken.hits(&extent) == 0 && extent.right() < canvas.width() {
-            taken.add(extent);
+        if extent.right() < canvas.width() && taken.claim(extent) {
             canvas.text(chart.at_x(x), up, &text, &look);
         }
     }
