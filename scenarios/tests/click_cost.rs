@@ -55,7 +55,7 @@ fn allocations((kind, name, click): Click, clicks: usize) -> usize {
     let world: World = serde_json::from_value(world).expect("a world");
     let region = Region::new(ALLOCATOR);
     let (loaded, _) = world.load().unwrap_or_else(|why| panic!("{kind}: {why}"));
-    let extras = for_player(&loaded, Some(&world), &Default::default(), &[]);
+    let extras = for_player(&loaded, Some(&world), &Default::default(), &[], &[]);
     assert_eq!(extras["added"].as_array().map(Vec::len), Some(clicks), "{kind}");
     region.change().allocations
 }

@@ -80,7 +80,7 @@ fn played(mut world: Value) -> Value {
     let world: World = serde_json::from_value(world).expect("a world");
     let (loaded, seed) = world.load().unwrap_or_else(|why| panic!("{why}"));
     let outcome = run(&loaded, seed, &RunOptions::default());
-    for_player(&loaded, Some(&world), &outcome.record, &outcome.checks).into()
+    for_player(&loaded, Some(&world), &outcome.record, &outcome.checks, &[]).into()
 }
 
 #[test]
@@ -93,7 +93,7 @@ fn every_library_puzzle_needs_a_move_and_has_a_hint_and_a_solution() {
         let file = load(name, &[]).unwrap_or_else(|why| panic!("{why}"));
         let referee = Referee::of(name, &file.text).expect(name).expect(name);
         let outcome = run(&file, file.seed(), &RunOptions::default());
-        let puzzle = &for_player(&file, None, &outcome.record, &outcome.checks)["puzzle"];
+        let puzzle = &for_player(&file, None, &outcome.record, &outcome.checks, &[])["puzzle"];
         assert_eq!(puzzle["solved"], false, "{name}");
         assert_ne!(puzzle["hint"], "", "{name}");
         assert!(puzzle["prediction"]["question"].is_string(), "{name} asks for no prediction");

@@ -362,7 +362,7 @@ fn write_report(
                 overrides: &loaded.overrides,
                 build: scenarios::format::build_id::build(),
             };
-            let mut teaching = for_player(loaded, None, &stored.record, &checks);
+            let mut teaching = for_player(loaded, None, &stored.record, &checks, &stored.metrics);
             teaching.insert("explanation".into(), explanation.clone());
             let player = Player::new(played, annotations).with(&teaching);
             let is_served = matches!(engine, EngineLocation::Server(_));

@@ -46,7 +46,7 @@ export async function firstRun(): Promise<[unknown, unknown] | null> {
       status.role = 'alert';
       status.textContent = `Cannot run ${name}.\n${(error as Error).message}`;
       if (error instanceof Refusal) {
-        if (text && query.size === 1) status.replaceWith(storyOf(name, text, error.message));
+        if (error.isTooLarge && query.size === 1) status.replaceWith(storyOf(name, text, error.message));
         return null;
       }
       await new Promise((resolve) => status.append('\n', retryButton(resolve)));

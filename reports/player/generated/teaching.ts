@@ -239,6 +239,10 @@ export type PageAction = { "kind": "set", lines: Array<string>, changes_seed: bo
  */
 export type PageHeader = { story: Array<string>, source: string, look_for: string, changes: Array<OfferedChange>,
 /**
+ * The run's value of each metric that the texts name.
+ */
+metrics: { [key in string]: string },
+/**
  * Whether the file itself has `endless: true`. The page then shows `look_for` as the first thing to try.
  */
 is_sandbox: boolean, };
@@ -255,7 +259,11 @@ export type Refusal = { error: string,
 /**
  * `None` unless the error is in the text that the page sent.
  */
-span: Span | null, };
+span: Span | null,
+/**
+ * Whether the scenario is valid, but has too many nodes for the player.
+ */
+is_too_large: boolean, };
 
 /**
  * The facts with which the page extends a run, and tells safety from service.

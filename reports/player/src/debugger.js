@@ -186,9 +186,6 @@ export class Page {
     const isSame = JSON.stringify(thing) === JSON.stringify(this.selected);
     this.selected = isSame ? null : thing;
     this.changed();
-    // On a telephone the details are below the stage.
-    const isNarrow = matchMedia('(max-width: 860px)').matches;
-    if (this.selected && isNarrow) requestAnimationFrame(() => find('details').scrollIntoView({ block: 'nearest' }));
   }
 
   /** Whether filters let an event be stepped to. */

@@ -50,11 +50,12 @@ function serve(send) {
 export class Refusal extends Error {
   /**
    * @param {string} message
-   * @param {import('../generated/teaching.ts').Span | null} span
+   * @param {Partial<import('../generated/teaching.ts').Refusal>} reply
    */
-  constructor(message, span = null) {
+  constructor(message, { span = null, is_too_large: isTooLarge = false } = {}) {
     super(message);
     this.span = span;
+    this.isTooLarge = isTooLarge;
   }
 }
 /** Work that was stopped. */
@@ -63,7 +64,7 @@ export class Stopped extends Error {}
 /** Returns the engine's reply, or throws the failure that it reports. */
 function checked(reply) {
   if (reply.panic) throw new Error(`Squall failed: ${reply.panic}`);
-  if (reply.error) throw new Refusal(reply.error, reply.span);
+  if (reply.error) throw new Refusal(reply.error, reply);
   return reply;
 }
 

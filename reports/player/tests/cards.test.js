@@ -30,6 +30,8 @@ test('every card leads to a run, or to its story and its command', async (t) => 
   for (const card of cards) {
     await page.goto(card);
     await page.waitForSelector(`${RUN}, #c-story, [role="alert"]:not([hidden])`, { state: 'attached' });
+    const story = await page.locator('#c-story').allTextContents();
+    if (story.some((text) => !text.includes('at most 1,000 nodes'))) broken.push(`${card}: ${story}`);
     broken.push(...(await page.locator('#c-start, .l-alert').allTextContents()).map((text) => `${card}: ${text}`));
   }
   assert.deepEqual(broken, []);

@@ -1,11 +1,13 @@
 // What a viewer looks for is in reach and true: the controls by keyboard, details in sight, and a story's pointers.
 
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { loaded } from './course.js';
 import { SMALL_SCREENS } from './fit.js';
 import { lecture } from './lecture.js';
-import { close, open, openDebugger, report } from './page.js';
+import { close, folder, open, openDebugger, report } from './page.js';
 import { serve } from './server.js';
 
 const course = await serve();
@@ -100,9 +102,21 @@ test('the debugger names every node of the shop', async () => {
 test('a story points only at charts that its page has', async () => {
   const story = (player) => player.page.textContent('#l-story');
   const alone = await lecture(`${course.address}index.html?scenario=raft/disruptive-server`);
-  assert.match(await story(alone), /One leader remains for the whole run\. The mark/);
+  assert.match(await story(alone), /for the whole run \(elections_won is 1 in this run\)\. The mark/);
   const reported = await lecture(report('raft/disruptive-server'));
   await reported.page.getByRole('button', { name: 'timeline ↓' }).click();
   assert.ok(await isInSight(reported.page.locator('[data-file="timeline.svg"]')));
   await Promise.all([alone.end(), reported.end()]);
+});
+
+test("a user's story keeps every name in parentheses", async () => {
+  const file = join(folder, 'pointers.ron');
+  const story = '// No early election (`pre_vote` and `design.svg`), and one leader (`elections_won`).';
+  writeFileSync(file, `${story}\n(model: Raft(), cluster: (nodes: 3), run: (duration: "1s"), checks: [Invariants])`);
+  const player = await lecture(report(file));
+  assert.match(
+    await player.page.textContent('#l-story'),
+    /No early election \(pre_vote and design\.svg\), and one leader \(elections_won is 1 in this run\)\./,
+  );
+  await player.end();
 });

@@ -1,9 +1,12 @@
 //! A scenario's header comment as the page shows it: its text, and the action of each item of "Change next".
 
+use std::collections::BTreeMap;
+
 use serde::Serialize;
 use sim_core::SimDuration;
-use sim_core::observers::recording::NODES_MAX;
+use sim_core::types::number::number;
 
+use super::Refusal;
 use crate::catalog::typed_overrides;
 use crate::format::header_comment::{Action, Header, Suggestion};
 use crate::format::library;
@@ -18,6 +21,8 @@ pub(super) struct PageHeader {
     source: String,
     look_for: String,
     changes: Vec<OfferedChange>,
+    /// The run's value of each metric that the texts name.
+    metrics: BTreeMap<String, String>,
     /// Whether the file itself has `endless: true`. The page then shows `look_for` as the first thing to try.
     is_sandbox: bool,
 }
@@ -47,15 +52,20 @@ pub(super) enum PageAction {
 }
 
 impl PageHeader {
-    pub(super) fn of(loaded: &ValidScenario) -> PageHeader {
+    pub(super) fn of(loaded: &ValidScenario, metrics: &[(String, f64)]) -> PageHeader {
         let Header { story, source, look_for, changes } = loaded.opening();
+        let texts = story.iter().chain([&look_for]).chain(changes.iter().map(|change| &change.effect));
+        let code: Vec<&str> = texts.flat_map(|text| text.split('`').skip(1).step_by(2)).collect();
+        let named = metrics.iter().filter(|(name, _)| code.contains(&name.as_str()));
+        let metrics = named.map(|(name, value)| (name.clone(), number(*value))).collect();
         let offer = |change: Suggestion| OfferedChange {
             command: change.command("run", &loaded.name, None),
             action: page_action(loaded, change.action),
             effect: change.effect,
         };
         let is_sandbox = Teaching::of(&loaded.name, &loaded.text, &[]).is_ok_and(|written| written.endless);
-        PageHeader { story, source, look_for, changes: changes.into_iter().map(offer).collect(), is_sandbox }
+        let changes = changes.into_iter().map(offer).collect();
+        PageHeader { story, source, look_for, changes, metrics, is_sandbox }
     }
 }
 
@@ -113,7 +123,7 @@ fn is_playable(name: &str) -> bool {
 /// Loads a scenario as the page's engine does. Returns `None` if it is invalid, or too large for the player.
 fn playable(name: &str, text: &str, overrides: &[String]) -> Option<ValidScenario> {
     let loaded = ValidScenario::embedded(name, text, overrides).ok()?;
-    (loaded.scenario.cluster.machines().nodes <= NODES_MAX).then_some(loaded)
+    Refusal::check_size(&loaded).is_ok().then_some(loaded)
 }
 
 #[cfg(test)]
@@ -141,7 +151,7 @@ mod tests {
 // - anything else
 (model: Raft(), cluster: (nodes: 3), network: (link: (latency: Fixed("1ms"))), run: (duration: "1s"))"#;
         let loaded = ValidScenario::parse("mine.ron", text, &[]).expect("a scenario");
-        let changes = PageHeader::of(&loaded).changes;
+        let changes = PageHeader::of(&loaded, &[]).changes;
         assert_eq!(
             json!(Vec::from_iter(changes.iter().map(|change| &change.action))),
             json!([
@@ -157,9 +167,18 @@ mod tests {
             ])
         );
         let seeded = ValidScenario::parse("mine.ron", text, &["seed=3".into()]).expect("a scenario");
-        assert_eq!(PageHeader::of(&seeded).changes[0].action, changes[0].action);
+        assert_eq!(PageHeader::of(&seeded, &[]).changes[0].action, changes[0].action);
         assert_eq!(changes[5].command.as_deref(), Some("squall compare compare/jitter"));
         assert_eq!((changes[8].command.as_deref(), changes[8].effect.as_str()), (None, "anything else"));
+    }
+
+    #[test]
+    fn a_header_has_the_values_of_the_metrics_that_it_names() {
+        let text = "// Few faults (`pre_vote`).\n//\n// Look for: Speed (`latency_ms_p99`).\n\
+            (model: Raft(), cluster: (nodes: 3), run: (duration: 1s))";
+        let loaded = ValidScenario::parse("mine.ron", text, &[]).expect("a scenario");
+        let metrics = [("faults".to_string(), 1.0), ("latency_ms_p99".to_string(), 12.3456)];
+        assert_eq!(json!(PageHeader::of(&loaded, &metrics).metrics), json!({ "latency_ms_p99": "12.35" }));
     }
 
     #[test]
@@ -173,7 +192,7 @@ mod tests {
         );
         let loaded = ValidScenario::parse("mine.ron", &text, &[]);
         std::fs::remove_file(table).expect("a file");
-        assert_eq!(PageHeader::of(&loaded.expect("a scenario")).story, ["Mine."]);
+        assert_eq!(PageHeader::of(&loaded.expect("a scenario"), &[]).story, ["Mine."]);
     }
 
     #[test]
@@ -183,7 +202,7 @@ mod tests {
         for name in library::names().into_iter().filter(|name| is_playable(name)) {
             let text = library::text(name).expect("a library scenario");
             let loaded = ValidScenario::embedded(name, text, &[]).expect("a valid scenario");
-            for change in PageHeader::of(&loaded).changes {
+            for change in PageHeader::of(&loaded, &[]).changes {
                 let command = change.command.unwrap_or_else(|| panic!("{name}: {}", change.effect));
                 let (name, set) = match change.action {
                     Some(PageAction::Set { lines, .. }) => (name.to_string(), lines),

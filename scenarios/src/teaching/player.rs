@@ -26,6 +26,7 @@ pub fn for_player(
     world: Option<&World>,
     record: &Record,
     checks: &[CheckResult],
+    metrics: &[(String, f64)],
 ) -> Map<String, Value> {
     let referee = |name, text| Referee::of(name, text).ok().flatten();
     let original = world.and_then(|world| referee("the puzzle's", world.original.as_deref()?));
@@ -43,7 +44,7 @@ pub fn for_player(
         .and_then(|(written, edits)| true_captions(&written, loaded, edits, record));
     let caption = |Caption { at, text }| TimedCaption { at: at.0, text };
     let extras = Extras {
-        header: PageHeader::of(loaded),
+        header: PageHeader::of(loaded, metrics),
         captions: captions.into_iter().flatten().map(caption).collect(),
         added: added(loaded, world, edits.as_ref(), referee.as_ref()),
         sandbox,

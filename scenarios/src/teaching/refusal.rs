@@ -1,8 +1,11 @@
 //! The reason why an engine cannot answer a page, with the place to select in the scenario's text.
 
 use serde::Serialize;
+use sim_core::observers::recording::NODES_MAX;
+use sim_core::types::number::number;
 
 use crate::format::error::ScenarioError;
+use crate::format::validated::ValidScenario;
 
 /// An engine's reply to a request that is invalid.
 #[derive(Debug, Serialize, thiserror::Error)]
@@ -12,6 +15,8 @@ pub struct Refusal {
     error: String,
     /// `None` unless the error is in the text that the page sent.
     span: Option<Span>,
+    /// Whether the scenario is valid, but has too many nodes for the player.
+    is_too_large: bool,
 }
 
 /// A part of one line. Columns count UTF-16 code units from 0, as JavaScript does.
@@ -27,13 +32,25 @@ struct Span {
 impl Refusal {
     /// Describes an error in loading `text`.
     pub(super) fn of(error: &ScenarioError, text: &str) -> Refusal {
-        Refusal { error: error.to_string(), span: span(error, text) }
+        Refusal { error: error.to_string(), span: span(error, text), is_too_large: false }
+    }
+
+    /// Refuses a scenario that only a terminal can run.
+    ///
+    /// # Errors
+    /// Fails if the scenario has more nodes than the player shows.
+    pub fn check_size(loaded: &ValidScenario) -> Result<(), Refusal> {
+        if loaded.scenario.cluster.machines().nodes <= NODES_MAX {
+            return Ok(());
+        }
+        let error = format!("the player shows runs of at most {} nodes", number(NODES_MAX.into()));
+        Err(Refusal { error, span: None, is_too_large: true })
     }
 }
 
 impl From<String> for Refusal {
     fn from(error: String) -> Refusal {
-        Refusal { error, span: None }
+        Refusal { error, span: None, is_too_large: false }
     }
 }
 

@@ -80,7 +80,7 @@ pub struct HuntArgs {
     #[arg(long)]
     pub first: bool,
     /// Write the shortest run of each failure to DIR, as capsules that every command accepts as scenarios,
-    /// a row for every run to DIR/runs.csv, and their pictures to DIR/report.html
+    /// a picture of each failure to DIR/report.html, and a row for every run to DIR/runs.csv
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub out: Option<PathBuf>,
     /// Run shard I of N, counted from 0, as a separate hunt with its own seeds; `squall merge` combines the shards.

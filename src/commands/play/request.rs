@@ -15,7 +15,6 @@ use scenarios::teaching::{Refusal, World, for_player};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use sim_core::Time;
-use sim_core::observers::recording::NODES_MAX;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "snake_case")]
@@ -86,21 +85,19 @@ fn answer(request: Request) -> Result<String, Refusal> {
 fn play(world: &World, from: Option<Time>) -> Result<String, Refusal> {
     let (loaded, seed) = world.load()?;
     let loaded = &loaded;
-    if loaded.scenario.cluster.nodes > NODES_MAX {
-        return Err("the player shows runs of at most 1,000 nodes".to_string().into());
-    }
+    Refusal::check_size(loaded)?;
     let (outcome, _, whole) = recording::run_for_player(loaded, seed, &Arc::default(), None);
     let (recording, annotations) =
         whole.window(loaded, &outcome, from).ok_or_else(|| "the run has no event to show".to_string())?;
     let caveats = outcome.caveat_sentences(&loaded.scenario);
     let notes = [loaded.notes.clone(), outcome.unapplied(loaded)].concat();
-    let teaching = for_player(loaded, Some(world), &outcome.record, &outcome.checks);
     let Outcome { record, checks, metrics, as_expected, .. } = outcome;
+    let metrics: Vec<(String, f64)> = metrics.into_iter().collect();
+    let teaching = for_player(loaded, Some(world), &record, &checks, &metrics);
     let findings: Vec<Finding> = checks
         .into_iter()
         .map(|check| Finding { check: check.name, verdict: check.verdict, detail: check.detail })
         .collect();
-    let metrics: Vec<(String, f64)> = metrics.into_iter().collect();
     let command = |verb| replay::command(verb, &loaded.name, &loaded.overrides, seed);
     let run = reports::data::Run {
         record: &record,

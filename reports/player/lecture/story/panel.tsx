@@ -5,6 +5,7 @@ import type { OfferedChange, PageHeader } from '../../generated/teaching.ts';
 import { copy } from '../../src/copy.js';
 import type { LecturePage } from '../page.tsx';
 import { isApplied, take } from './offers.ts';
+import { Pointing, Prose } from './prose.tsx';
 
 /** The header, if it has a text and the page may show it. It would give away a prediction or a puzzle's solution. */
 export function storyOf({ run, isRevealed, host }: LecturePage): PageHeader | null {
@@ -12,36 +13,6 @@ export function storyOf({ run, isRevealed, host }: LecturePage): PageHeader | nu
   if (!header || !isRevealed || run.document.puzzle || host.options.isEmbedded) return null;
   const { story, source, look_for: lookFor, changes } = header;
   return story.length > 0 || source || lookFor || changes.length > 0 ? header : null;
-}
-
-/** An author's text. Backticks enclose code, and nothing else is markup. */
-export function Prose({ text }: { text: string }) {
-  return (
-    <>{text.split(/`([^`]+)`/).map((part, index) => (index % 2 === 1 ? <code key={index}>{part}</code> : part))}</>
-  );
-}
-
-/** Names of charts and metrics in parentheses, with which an author says where to look. */
-const POINTERS = / \(((?:`(?:[\w-]+\.(?:svg|csv)|[a-z]+_[^`= ]+)`(?:, | and )?)+)\)/;
-
-/** A text whose pointers lead to the charts of this page. It leaves out those that only a terminal can follow. */
-function Pointing({ text }: { text: string }) {
-  const links = (names: string) =>
-    names.split('`').map((name) => {
-      const chart = document.querySelector(`[data-file="${CSS.escape(name)}"]`);
-      return (
-        chart && (
-          <button key={name} type="button" class="l-chart" onClick={() => chart.scrollIntoView()}>
-            {name.replace('.svg', '')} ↓
-          </button>
-        )
-      );
-    });
-  return (
-    <>
-      {text.split(POINTERS).map((part, index) => (index % 2 === 1 ? links(part) : <Prose key={index} text={part} />))}
-    </>
-  );
 }
 
 /** The addresses in a source are links only if the scenario is from the library. */
@@ -66,19 +37,20 @@ function Source({ text, hasLinks }: { text: string; hasLinks: boolean }) {
 export function Story({ page, header }: { page: LecturePage; header: PageHeader }) {
   const { about, scenario, in_library: isLibrary = false } = page.run.document;
   const hasReport = document.querySelector('main') !== null;
+  const context = { metrics: header.metrics, isLibrary, hasCharts: hasReport };
   return (
     <section id="l-story" aria-label="Story" tabindex={0}>
       {about && <h2>{about}</h2>}
       {header.story.map((text, index) => (
         <p key={index}>
-          <Pointing text={text} />
+          <Pointing text={text} {...context} />
         </p>
       ))}
       {header.look_for && (
         <>
           <h3>Look for{page.edits.length > 0 && <small> in the unchanged run</small>}</h3>
           <p>
-            <Pointing text={header.look_for} />
+            <Pointing text={header.look_for} {...context} />
           </p>
         </>
       )}
@@ -90,7 +62,7 @@ export function Story({ page, header }: { page: LecturePage; header: PageHeader 
               <li key={index}>
                 <Offer page={page} change={change} />
                 {/* The page's charts are of the unchanged run. */}
-                <Prose text={change.effect.replace(new RegExp(POINTERS, 'g'), '')} />
+                <Pointing text={change.effect} {...context} hasCharts={false} />
               </li>
             ))}
           </ul>
