@@ -36,7 +36,7 @@ impl Finding {
 /// line.
 pub fn findings(loaded: &ValidScenario, found: &Exploration) -> Vec<Finding> {
     let mut findings: Vec<Finding> = Vec::new();
-    for run in &found.runs {
+    for run in found.runs.notable() {
         let mut add = |failure: FailureId, fingerprint| {
             let strictness =
                 if failure.check == panics::CHECK { Strictness::Anomaly } else { Strictness::Check };

@@ -28,7 +28,7 @@ use models::interface::Model;
 use scenarios::campaigns::Campaign;
 use scenarios::campaigns::seeds::Seeds;
 use scenarios::campaigns::test_seed::{SEED_VARIABLE, only_seed};
-use scenarios::explore::{Exploration, SeedRun, explore};
+use scenarios::explore::{Exploration, explore};
 use scenarios::format::capsule::Capsule;
 use scenarios::format::input;
 use scenarios::format::schema::{Expect, registry};
@@ -174,7 +174,7 @@ fn doubts(loaded: &ValidScenario, explored: &Exploration) -> Vec<(&'static str, 
 pub(crate) fn caveats(loaded: &ValidScenario, explored: &Exploration) -> Vec<String> {
     let mut caveats = explored.caveat_sentences(&loaded.scenario);
     caveats.extend(explored.undecided(&loaded.scenario));
-    if let Some(seed) = loaded.seed.filter(|seed| explored.runs.iter().all(|run| run.seed != *seed)) {
+    if let Some(seed) = loaded.seed.filter(|seed| !explored.has_seed(*seed)) {
         caveats.push(format!("the saved run has seed {seed}, which is not among these"));
     }
     caveats
@@ -225,17 +225,16 @@ const STORY_LINES: usize = 15;
 
 /// Formats a test failure: the failing seeds on one line, then the first one in detail.
 fn report(loaded: &ValidScenario, found: &Exploration, findings: &[Finding]) -> String {
-    let unexpected = |run: &&SeedRun| run.is_unexpected() || found.runs.len() == 1;
-    let unexpected: Vec<&SeedRun> = found.runs.iter().filter(unexpected).collect();
+    let unexpected = found.runs.iter().filter(|run| run.is_unexpected() || found.runs.count() == 1);
+    let unexpected: Vec<u64> = unexpected.map(|run| run.seed).collect();
     let mut text = format!("{}\n", loaded.name);
     for reason in &found.unexpected {
         // Writing to a string does not fail.
         let _ = writeln!(text, "  {reason}");
     }
-    let Some(first) = unexpected.first() else { return text };
+    let Some(&seed) = unexpected.first() else { return text };
     if unexpected.len() > 1 {
-        let seeds: Vec<String> =
-            unexpected.iter().take(SEEDS_SHOWN).map(|run| run.seed.to_string()).collect();
+        let seeds: Vec<String> = unexpected.iter().take(SEEDS_SHOWN).map(u64::to_string).collect();
         let more = if unexpected.len() > SEEDS_SHOWN { ", …" } else { "" };
         let _ = writeln!(text, "  seeds {}{more}", seeds.join(", "));
     }
@@ -243,7 +242,6 @@ fn report(loaded: &ValidScenario, found: &Exploration, findings: &[Finding]) -> 
         let (kind, runs) = (finding.kind(), counted(finding.runs, "run"));
         let _ = writeln!(text, "  {kind}: in {runs}, first with seed {}", finding.capsule.seed);
     }
-    let seed = first.seed;
     let _ = writeln!(text, "\nseed {seed}");
     text.push_str(&describe_checks(&attempt(loaded, seed)));
     let test = test_name().map_or(String::new(), |name| format!(" {name}"));

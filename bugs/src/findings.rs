@@ -49,8 +49,7 @@ impl RunFindings {
     /// A file is unreadable, or this build cannot load a logged scenario.
     pub fn read(dir: &Path) -> Result<RunFindings, ScenarioError> {
         let (folder, mut found) = (Folder::to_read(dir), RunFindings::default());
-        let log =
-            |name| Ok::<_, ScenarioError>(Lines::parse(folder.read(name)?.unwrap_or_default(), Builds::All));
+        let log = |name| Lines::read(&folder, name, Builds::All).map(Option::unwrap_or_default);
         found.runs = log(WORLDS)?.sizes(|_| true).0;
         let (runs, hunts, recipe) = (log(RUNS)?, log(HUNTS)?, RunManifest::read(&folder)?);
         for (hash, seeds) in runs.runs() {

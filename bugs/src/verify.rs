@@ -45,7 +45,7 @@ pub fn capsule(folder: &Folder, seed: u64, set: &[String]) -> Result<Capsule, Sc
     let mut matching: Vec<_> = recipe.scenarios().iter().filter(|(_, listed)| has_all(listed)).collect();
     let mut logs = Vec::new();
     for name in [RUNS, WORLDS] {
-        logs.push(Lines::parse(folder.read(name)?.unwrap_or_default(), Builds::All));
+        logs.push(Lines::read(folder, name, Builds::All)?.unwrap_or_default());
     }
     // After an edit of the file, or in another release, the same arguments give another hash. Keep the one that ran last.
     let last_run = |hash: &str| logs.iter().filter_map(|log| log.offset_of(hash, seed)).max();
@@ -131,8 +131,7 @@ pub fn repeat(
         (RunManifest::read(folder)?, VerifyResult::default(), Vec::new());
     let mut logs = 0;
     for name in [RUNS, WORLDS] {
-        let Some(text) = folder.read(name)? else { continue };
-        let lines = Lines::parse(text, Builds::All);
+        let Some(lines) = Lines::read(folder, name, Builds::All)? else { continue };
         logs += 1;
         if name == RUNS {
             rerun_log(&recipe, &lines, campaign, &mut found, &mut remeasured, unmet)?;

@@ -5,7 +5,8 @@ use proptest::collection::vec;
 use proptest::prelude::{Just, Strategy, any, prop_oneof, proptest};
 use reports::charts::run_charts::run_pictures;
 use reports::charts::studies::distributions;
-use reports::data::{Distributions, Failure, Finding, MetricOverSeeds, Run};
+use reports::data::histogram::Histogram;
+use reports::data::{Distributions, Finding, Run};
 use reports::draw::style::Layout;
 use reports::pages::run::run_page;
 use sim_core::faults::FaultKind;
@@ -178,9 +179,9 @@ proptest! {
         runs in vec(0..40usize, 0..6),
         name in name(),
     ) {
-        let failures = runs.iter().map(|run| Failure { run: *run, ..Failure::default() }).collect();
-        let metrics = values.into_iter().map(|values| MetricOverSeeds { name: name.clone(), values });
-        let input = Distributions { seeds, failures, metrics: metrics.collect(), ..Distributions::default() };
+        let failed = Vec::from_iter((0..seeds.len()).filter(|run| runs.contains(run)));
+        let metrics = values.into_iter().filter_map(|values| Histogram::of(&name, values, &failed)).collect();
+        let input = Distributions { seeds, failed, metrics, ..Distributions::default() };
         for layout in [Layout::Page, Layout::Phone] {
             for svg in distributions::sheets(&input, layout) {
                 assert_eq!(broken(&svg), Vec::<String>::new());

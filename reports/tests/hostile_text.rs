@@ -6,10 +6,11 @@ use checks::metric::descriptor::Better;
 use checks::verdict::{Verdict, Witness};
 use reports::data::answer::{Answer, Evidence};
 use reports::data::comparison::{ComparedMetric, ComparedPolicy, Comparison};
+use reports::data::histogram::Histogram;
 use reports::data::phases::{Mean, Measure, PhaseTable, Unit};
 use reports::data::stability::{LoadPoint, Stability, TriggerThreshold};
 use reports::data::sweep::{Parameter as SweepParameter, Point as SweepPoint, Sensitivity, Sweep};
-use reports::data::{Distributions, Failure, Finding, MetricOverSeeds, Run};
+use reports::data::{Distributions, Failure, Finding, Run};
 use reports::pages::fleet::{Fleet, FleetFailure};
 use reports::pages::folder::ReportError;
 use reports::pages::hunt::{FailureSection, write_hunt};
@@ -91,8 +92,9 @@ fn exploration_page() {
     let input = Distributions {
         scenario: hostile(),
         seeds: vec![1, 2],
-        failures: vec![Failure { run: 0, check: hostile(), detail: hostile(), replay: hostile() }],
-        metrics: vec![MetricOverSeeds { name: hostile(), values: vec![1.0, 2.0] }],
+        failed: vec![0],
+        failures: vec![Failure { seed: 1, check: hostile(), detail: hostile(), replay: hostile() }],
+        metrics: Vec::from_iter(Histogram::of(&hostile(), vec![1.0, 2.0], &[0])),
         undecided: vec![1],
         curves: Vec::new(),
     };

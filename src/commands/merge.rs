@@ -34,8 +34,8 @@ pub struct MergeArgs {
 
 /// Merges directories of shards.
 pub fn merge(args: &MergeArgs) -> Result<ExitCode, CliError> {
-    let merged = shards::merge(&args.dirs)?;
-    finish(&merged, args)?;
+    let mut merged = shards::merge(&args.dirs)?;
+    finish(&mut merged, args)?;
     Ok(match &merged.found {
         MergedResult::Exploration(_, found) => explore::exit_code(found),
         MergedResult::Comparison(findings) => compare::exit_code(findings),
@@ -47,12 +47,12 @@ pub fn merge(args: &MergeArgs) -> Result<ExitCode, CliError> {
 /// Merges the finished runs of an exploration that was cancelled early. Returns exit code 1, because the result is
 /// incomplete.
 pub fn merge_partial(whole: &Manifest, args: &MergeArgs) -> Result<ExitCode, CliError> {
-    finish(&shards::merge_stopped(whole, &args.dirs)?, args)?;
+    finish(&mut shards::merge_stopped(whole, &args.dirs)?, args)?;
     Ok(ExitCode::from(1))
 }
 
 /// Writes and prints a merged result.
-fn finish(merged: &Merged, args: &MergeArgs) -> Result<(), CliError> {
+fn finish(merged: &mut Merged, args: &MergeArgs) -> Result<(), CliError> {
     let contents = match &merged.found {
         MergedResult::Exploration(..) => Contents::Study("explore.json"),
         MergedResult::Comparison(..) => Contents::Study("compare.json"),
@@ -87,12 +87,12 @@ fn finish(merged: &Merged, args: &MergeArgs) -> Result<(), CliError> {
 }
 
 /// Writes a merged result to `folder`, keeping the runs already stored there.
-fn write(folder: &Folder, merged: &Merged) -> Result<(), CliError> {
-    let log = Log::open(folder, merged.log)?;
+fn write(folder: &Folder, merged: &mut Merged) -> Result<(), CliError> {
+    let mut log = Log::open(folder, merged.log)?;
     let mut recipe = RunManifest::read(folder)?;
     recipe.add_all(merged.recipe.clone());
     recipe.write(folder)?;
-    log.add_lines(&merged.lines);
+    log.add_lines(&mut merged.lines).map_err(shards::collector::temporary)?;
     log.close()?;
     match &merged.found {
         MergedResult::Exploration(loaded, found) => explore::write_result(folder, loaded, found),

@@ -6,26 +6,27 @@ use std::path::{Path, PathBuf};
 
 use bugs::hunt::Hunt;
 use bugs::hunt::shard::{HUNTS, seeds_of};
+use scenarios::campaigns::RunTable;
 use scenarios::campaigns::folder::Folder;
 use scenarios::campaigns::log::{RUNS, WORLDS};
-use scenarios::campaigns::log_format::{Builds, Lines};
+use scenarios::campaigns::log_format::Builds;
 use scenarios::campaigns::manifest::RunManifest;
 use scenarios::campaigns::premises::PremiseFile;
 use scenarios::campaigns::seeds::{SeedShard, Seeds};
-use scenarios::campaigns::{RunKey, RunTable};
 use scenarios::explore::{Exploration, LoggedRun};
 use scenarios::format::build_id::build;
 use scenarios::format::error::ScenarioError;
 use scenarios::format::validated::ValidScenario;
 use scenarios::resolve::load;
-use serde::de::DeserializeOwned;
 use studies::compare::dominance::MARGIN;
 use studies::compare::file::sources;
 use studies::compare::study::{Findings, Study};
 use studies::compare::{Plan, Vary, candidates};
 use studies::looks::Looks;
 use studies::sweep;
+use tempfile::SpooledTempFile;
 
+use super::collector::{RunCollector, Shard};
 use super::manifest::{ComparisonJob, Job, MANIFEST, Manifest};
 
 /// The combined result and run log of a job's shards.
@@ -34,7 +35,7 @@ pub struct Merged {
     /// File name of the log to write `lines` to.
     pub log: &'static str,
     /// The combined log lines of all shards.
-    pub lines: Vec<u8>,
+    pub lines: SpooledTempFile,
     /// The scenarios that the logged runs used.
     pub recipe: RunManifest,
 }
@@ -47,13 +48,6 @@ pub enum MergedResult {
     Hunt(Box<ValidScenario>, Box<Hunt>),
 }
 
-/// One shard's directory, manifest and run log.
-struct Shard {
-    dir: PathBuf,
-    manifest: Manifest,
-    lines: Lines,
-}
-
 /// Merges the runs that an interrupted exploration completed. `whole` is the manifest of the entire job.
 ///
 /// # Errors
@@ -64,10 +58,9 @@ pub fn merge_stopped(whole: &Manifest, dirs: &[PathBuf]) -> Result<Merged, Scena
     for (dir, index) in dirs.iter().zip(0..) {
         let (folder, part) = (Folder::to_read(dir), SeedShard { index, of: dirs.len() as u64 });
         recipe.add_all(RunManifest::read(&folder)?);
-        let lines = Lines::parse(folder.read(RUNS)?.unwrap_or_default(), Builds::This);
-        parts.insert(part, Shard { dir: dir.clone(), manifest: whole.clone(), lines });
+        parts.insert(part, Shard { dir: dir.clone(), manifest: whole.clone(), builds: Builds::This });
     }
-    let mut collector = RunCollector { parts: &parts, lines: Vec::new(), require_all: false };
+    let mut collector = RunCollector::new(&parts, RUNS, false);
     let found = merge_exploration(whole, &recipe, &mut collector)?;
     Ok(Merged { found, log: RUNS, lines: collector.lines, recipe })
 }
@@ -87,9 +80,9 @@ pub fn merge(dirs: &[PathBuf]) -> Result<Merged, ScenarioError> {
             check_same_job(&first.dir, &first.manifest, dir, &manifest)?;
         }
         let log = log_of(&manifest.job);
-        let Some(text) = folder.read(log)? else {
+        if !dir.join(log).exists() {
             return refuse(format!("{}: there is no {log}", dir.display()));
-        };
+        }
         // The programs that a scenario starts are a part of the build, from the moment when it is loaded.
         let own = RunManifest::read(&folder)?;
         if manifest.version.starts_with(&format!("{}.", build())) {
@@ -102,8 +95,8 @@ pub fn merge(dirs: &[PathBuf]) -> Result<Merged, ScenarioError> {
         // build.
         let builds =
             if manifest.job.hunt && manifest.version != build() { Builds::All } else { Builds::This };
-        let (part, lines) = (manifest.part, Lines::parse(text, builds));
-        if let Some(other) = parts.insert(part, Shard { dir: dir.clone(), manifest, lines }) {
+        let part = manifest.part;
+        if let Some(other) = parts.insert(part, Shard { dir: dir.clone(), manifest, builds }) {
             let (a, b) = (other.dir.display(), dir.display());
             return refuse(format!("{a} and {b} are both part {}/{}", part.index, part.of));
         }
@@ -128,7 +121,7 @@ pub fn merge(dirs: &[PathBuf]) -> Result<Merged, ScenarioError> {
         let more = if count > 10 { ", …" } else { "" };
         return refuse(format!("{count} of {of} parts are missing: {}{more}", names.join(", ")));
     }
-    let mut collector = RunCollector { parts: &parts, lines: Vec::new(), require_all: true };
+    let mut collector = RunCollector::new(&parts, log_of(&first.job), true);
     let found = match (&first.job.comparison, &first.job.sweep) {
         (Some(comparison), _) => merge_comparison(&first.job, comparison, &mut collector)?,
         (None, Some(spec)) => merge_sweep(&first.job, spec, &mut collector)?,
@@ -212,46 +205,6 @@ fn check_hashes(names: &[String], here: &[&str], there: &[String]) -> Result<(),
     refuse(format!("{}: the local scenario differs from the one that the shards ran", names.join(" ")))
 }
 
-/// Collects runs from the logs of all shards.
-struct RunCollector<'a> {
-    parts: &'a BTreeMap<SeedShard, Shard>,
-    lines: Vec<u8>,
-    /// True if a missing run is an error.
-    require_all: bool,
-}
-
-impl RunCollector<'_> {
-    /// Returns the runs of the given scenarios for the seeds that each shard should have. Fails on a missing run if
-    /// `require_all` is set.
-    fn runs<T: DeserializeOwned>(
-        &mut self,
-        hashes: &[String],
-        seeds: impl Fn(SeedShard) -> Seeds,
-    ) -> Result<Vec<(RunKey, T)>, ScenarioError> {
-        let mut runs = Vec::new();
-        for (part, shard) in self.parts {
-            let (seeds, mut missing) = (seeds(*part), 0);
-            for (candidate, hash) in hashes.iter().enumerate() {
-                let before = runs.len();
-                for seed in shard.lines.seeds(hash, &seeds) {
-                    if let Some(run) = shard.lines.get(hash, seed) {
-                        runs.push((RunKey { seed, candidate }, run));
-                        self.lines.extend_from_slice(shard.lines.line(hash, seed).unwrap_or_default());
-                    }
-                }
-                missing = missing.max(seeds.count() - (runs.len() - before) as u64);
-            }
-            if missing > 0 && self.require_all {
-                return refuse(format!(
-                    "{} is not finished: {missing} seeds are missing; run it again with the same --out",
-                    shard.dir.display()
-                ));
-            }
-        }
-        Ok(runs)
-    }
-}
-
 /// Loads the single scenario of an exploration or hunt. Prefers the copy saved with the shards, since the original file
 /// may have moved.
 fn load_job_scenario(manifest: &Manifest, recipe: &RunManifest) -> Result<ValidScenario, ScenarioError> {
@@ -276,9 +229,9 @@ fn merge_exploration(
     let job = &manifest.job;
     let loaded = load_job_scenario(manifest, recipe)?;
     let seeds = |part| Seeds::of(part, job.seeds.start, job.seeds.clone());
-    let mut runs = collector.runs::<LoggedRun>(&job.hashes, seeds)?;
-    runs.sort_by_key(|(key, _)| *key);
-    let mut exploration = Exploration::of(&loaded, runs, !collector.require_all);
+    let is_stopped = !collector.require_all;
+    let mut exploration = collector
+        .fold::<LoggedRun, _>(&job.hashes, seeds, |runs| Exploration::of(&loaded, runs, is_stopped))?;
     bugs::regressions::settle_exploration(&loaded, &mut exploration);
     Ok(MergedResult::Exploration(Box::new(loaded), Box::new(exploration)))
 }

@@ -4,6 +4,7 @@
 //! the result from the log lines exactly as a single machine would, so the output is byte-identical. Missing,
 //! unfinished or mismatched shards are rejected.
 
+pub(crate) mod collector;
 pub(crate) mod manifest;
 pub(crate) mod merge;
 

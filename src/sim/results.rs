@@ -90,7 +90,7 @@ impl Exploration {
     /// Returns the seeds that fail a check.
     #[must_use]
     pub fn failing_seeds(&self) -> Vec<u64> {
-        self.explored.runs.iter().filter(|run| run.is_failure()).map(|run| run.seed).collect()
+        self.explored.runs.notable().filter(|run| run.is_failure()).map(|run| run.seed).collect()
     }
 
     /// Returns the mean of a metric, if any run has it.

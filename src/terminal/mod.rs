@@ -19,10 +19,11 @@ pub(crate) mod story;
 pub(crate) mod summary;
 pub(crate) mod table;
 
-use std::io::Write;
+use std::io::{BufWriter, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use scenarios::format::escape::{escaped_json, visible};
+use serde::Serialize;
 
 use crate::cli::error::CliError;
 
@@ -91,6 +92,26 @@ pub fn stdout_error(error: std::io::Error) -> CliError {
 }
 
 /// Pretty-prints a JSON document. Terminal control characters are JSON-escaped, which does not change the value.
-pub fn print_json(document: &serde_json::Value) -> Result<(), CliError> {
-    write_out(&escaped_json(&format!("{document:#}\n")))
+pub fn print_json(document: &impl Serialize) -> Result<(), CliError> {
+    let mut out = BufWriter::new(stdout());
+    write_json(&mut EscapedJson(&mut out), document).and_then(|()| out.flush()).map_err(stdout_error)
+}
+
+/// Writes a JSON document with indentation and a final newline.
+pub fn write_json(out: &mut dyn Write, document: &impl Serialize) -> std::io::Result<()> {
+    serde_json::to_writer_pretty(&mut *out, document)?;
+    writeln!(out)
+}
+
+/// Escapes the control characters of JSON. `serde_json` writes only whole characters.
+struct EscapedJson<W>(W);
+
+impl<W: Write> Write for EscapedJson<W> {
+    fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
+        self.0.write_all(escaped_json(&String::from_utf8_lossy(bytes)).as_bytes()).map(|()| bytes.len())
+    }
+
+    fn flush(&mut self) -> std::io::Result<()> {
+        self.0.flush()
+    }
 }

@@ -41,7 +41,7 @@ fn check(budget: u64, bounds: RangeInclusive<u64>, jobs: usize) {
         let count = (budget / cost(name, &loaded)).clamp(*bounds.start(), *bounds.end());
         let (seeds, stop) = (Seeds::all(FIRST_SEED..FIRST_SEED + count), AtomicBool::new(false));
         let found = explore(&loaded, &seeds, &mut Campaign::new(jobs, &(), &stop));
-        runs += found.runs.len();
+        runs += found.runs.count() as usize;
         let missed = found.runs.iter().filter(|run| run.is_unexpected());
         complaints.extend(missed.map(|run| format!("squall run {name} --seed {}", run.seed)));
         if count >= SEEDS_FOR_SHARES {

@@ -23,7 +23,7 @@ impl Summary {
     /// Summarizes `values`. Returns `None` if there are none.
     #[must_use]
     pub fn of(mut values: Vec<f64>) -> Option<Summary> {
-        values.sort_by(f64::total_cmp);
+        values.sort_unstable_by(f64::total_cmp);
         let (min, max) = (*values.first()?, *values.last()?);
         let (mean, variance) = mean_variance(&values);
         let ci95 = half_width(variance, values.len());

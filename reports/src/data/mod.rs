@@ -11,6 +11,7 @@ pub mod comparison;
 pub mod courses;
 pub mod curve;
 pub mod estimate;
+pub mod histogram;
 pub(crate) mod infection_state;
 pub(crate) mod lanes;
 pub(crate) mod operations;
@@ -113,32 +114,24 @@ pub struct Distributions {
     pub scenario: String,
     /// The seed of each run.
     pub seeds: Vec<u64>,
-    /// The runs that failed.
+    /// The indexes of the runs that failed, ascending.
+    pub failed: Vec<usize>,
+    /// The failures of the first of those.
     pub failures: Vec<Failure>,
     /// The indexes of the runs without a verdict.
     pub undecided: Vec<usize>,
-    pub metrics: Vec<MetricOverSeeds>,
+    pub metrics: Vec<histogram::Histogram>,
     /// Infection curves (spread of an update across nodes), for the runs that have one.
     pub curves: Vec<Curve>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Failure {
-    /// Index of the run in [`Distributions::seeds`].
-    pub run: usize,
+    pub seed: u64,
     /// Name of the failed check.
     pub check: String,
     /// One-line explanation.
     pub detail: String,
     /// Command that replays the run.
     pub replay: String,
-}
-
-/// One metric's value in every run.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct MetricOverSeeds {
-    /// Metric name, including its unit as in [`Run::metrics`].
-    pub name: String,
-    /// Values in the order of [`Distributions::seeds`]. NaN or missing if a run did not report the metric.
-    pub values: Vec<f64>,
 }

@@ -133,14 +133,16 @@ pub fn write_exploration(
     metrics.figure.is_folded = true;
     let charts = vec![Chart::new("infection", |layout| infection(input, layout)), metrics];
     let row = |failure: &Failure| {
-        let seed = input.seeds.get(failure.run).map_or_else(String::new, u64::to_string);
-        vec![seed, failure.check.clone(), failure.detail.clone(), failure.replay.clone()]
+        vec![failure.seed.to_string(), failure.check.clone(), failure.detail.clone(), failure.replay.clone()]
     };
     let head = ["seed", "check", "why", "replay"].map(String::from).into();
     let failures =
         Table { head, rows: input.failures.iter().map(row).collect(), numbers: vec![0], ..Table::default() };
     let title = format!("{} · {}", input.scenario, counted(input.seeds.len() as u64, "seed"));
-    write(&title, answer, charts, folded("All failures", &[failures]), folder)
+    let last_failed = input.failed.last().and_then(|run| input.seeds.get(*run));
+    let has_all = input.failures.last().map(|failure| &failure.seed) == last_failed;
+    let heading = if has_all { "All failures" } else { "The first failures; explore.json has all" };
+    write(&title, answer, charts, folded(heading, &[failures]), folder)
 }
 
 /// Writes a comparison's `report.html`, `effect.svg`, `candidates.svg`, `curve.svg` and `courses.svg`.

@@ -1,7 +1,8 @@
 //! Hand-built records and verdicts, for cases that a real run would not produce exactly.
 
 use checks::verdict::{Verdict, Witness, WitnessEdge};
-use reports::data::{Distributions, Failure, Finding, MetricOverSeeds};
+use reports::data::histogram::Histogram;
+use reports::data::{Distributions, Failure, Finding};
 use sim_core::records::{NodeInfo, Record};
 use sim_core::{Answer, Call, Entry, Key, Measure, MicroOp, Operation, Outcome, Peer, Reason, Time, Value};
 
@@ -188,12 +189,11 @@ pub fn metrics() -> Vec<(String, f64)> {
 pub fn explorations() -> Vec<(&'static str, Distributions)> {
     let spread = |i: u64, m: u64| (i * 7919 % m) as f64 / m as f64;
     let seeds: Vec<u64> = (1..=400).collect();
-    let over = |name: &str, value: &dyn Fn(u64) -> f64| MetricOverSeeds {
-        name: name.into(),
-        values: seeds.iter().map(|seed| value(*seed)).collect(),
+    let over = |name: &'static str, value: &dyn Fn(u64) -> f64| {
+        (name, Vec::from_iter(seeds.iter().map(|seed| value(*seed))))
     };
     let bell = |i: u64| (0..6).map(|k| spread(i * 31 + k * 17, 101)).sum::<f64>();
-    let metrics = vec![
+    let metrics = [
         over("recover_ns", &|i| 2e8 + bell(i) * 9e7),
         over("ops_per_second", &|i| 80.0 + bell(i) * 5.0),
         over("elections", &|i| 1.0 + (i % 5) as f64),
@@ -202,8 +202,15 @@ pub fn explorations() -> Vec<(&'static str, Distributions)> {
         over("constant", &|_| 3.0),
         over("sometimes_missing", &|i| if i % 3 == 0 { f64::NAN } else { i as f64 }),
     ];
-    let failures = [17usize, 18, 203, 390].map(|run| Failure {
-        run,
+    let histograms = |count: usize, failed: &[usize]| {
+        metrics[..count]
+            .iter()
+            .filter_map(|(name, values)| Histogram::of(name, values.clone(), failed))
+            .collect()
+    };
+    let failed = [17usize, 18, 203, 390];
+    let failures = failed.map(|run| Failure {
+        seed: seeds[run],
         check: "linearizable".into(),
         detail: "a stale read of x3".into(),
         replay: format!("squall replay raft/local-reads --seed {}", run + 1),
@@ -211,17 +218,21 @@ pub fn explorations() -> Vec<(&'static str, Distributions)> {
     let full = Distributions {
         scenario: "raft/local-reads".into(),
         seeds: seeds.clone(),
+        failed: failed.to_vec(),
         failures: failures.to_vec(),
         undecided: Vec::new(),
-        metrics,
+        metrics: histograms(metrics.len(), &failed),
         curves: Vec::new(),
     };
-    let mut clean = full.clone();
-    clean.failures.clear();
-    clean.metrics.truncate(2);
+    let clean = Distributions {
+        failed: Vec::new(),
+        failures: Vec::new(),
+        metrics: histograms(2, &[]),
+        ..full.clone()
+    };
     let one = Distributions {
         seeds: vec![7],
-        metrics: vec![MetricOverSeeds { name: "elections".into(), values: vec![1.0] }],
+        metrics: Vec::from_iter(Histogram::of("elections", vec![1.0], &[])),
         ..Distributions::default()
     };
     vec![

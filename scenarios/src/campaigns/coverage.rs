@@ -10,18 +10,8 @@ use sim_core::env::fingerprint::content_hash;
 pub type Feature = u64;
 
 /// Returns a feature for each mark, with its count bucketed by power of two.
-fn mark_features(marks: &IndexMap<String, u64>) -> BTreeSet<Feature> {
+pub(crate) fn mark_features(marks: &IndexMap<String, u64>) -> BTreeSet<Feature> {
     marks.iter().map(|(name, count)| content_hash(&("mark", name, count.checked_ilog2()))).collect()
-}
-
-/// Returns the number of distinct mark features in `runs`, and the estimated probability that the next run shows a new
-/// feature.
-pub fn mark_coverage<'a>(runs: impl Iterator<Item = &'a IndexMap<String, u64>>) -> (usize, f64) {
-    let mut seen = Coverage::default();
-    for marks in runs {
-        seen.add(mark_features(marks));
-    }
-    (seen.count(), seen.chance_of_new())
 }
 
 /// The coverage features seen so far, each with the number of runs that showed it.

@@ -10,7 +10,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
-use output::disk::Disk;
+use output::disk::{Contents, Disk, Source};
 
 use super::folder::Folder;
 use super::log::{Log, RUNS};
@@ -102,14 +102,16 @@ impl State {
 }
 
 impl Disk for CrashDisk {
-    fn read(&self, path: &Path) -> io::Result<Option<Vec<u8>>> {
+    fn open(&self, path: &Path) -> io::Result<Option<Box<dyn Source>>> {
         let state = self.0.lock().expect("no panic before");
-        Ok(state.names().get(path).map(|i| state.files[*i].bytes.clone()))
+        Ok(state.names().get(path).map(|i| Box::new(io::Cursor::new(state.files[*i].bytes.clone())) as _))
     }
 
-    fn create(&self, path: &Path, bytes: &[u8]) -> io::Result<()> {
+    fn create(&self, path: &Path, contents: Contents<'_>) -> io::Result<()> {
+        let mut bytes = Vec::new();
+        contents(&mut bytes)?;
         self.change(|state| {
-            state.files.push(File { bytes: bytes.to_vec(), synced: 0 });
+            state.files.push(File { bytes, synced: 0 });
             let new = state.files.len() - 1;
             state.rename(|names| {
                 names.insert(path.into(), new);
@@ -175,7 +177,7 @@ fn earlier() -> BTreeMap<PathBuf, Vec<u8>> {
 /// Appends runs to the existing log and closes it.
 fn campaign(disk: &CrashDisk, seeds: std::ops::Range<u64>) {
     let folder = Folder::on(Box::new(disk.clone()), Path::new(FOLDER));
-    let log = Log::open(&folder, RUNS).expect("a log");
+    let mut log = Log::open(&folder, RUNS).expect("a log");
     seeds.rev().for_each(|seed| log.add("b", seed, &BTreeMap::from([("value", seed)])));
     log.close().expect("closed");
 }
@@ -190,7 +192,7 @@ fn lost(content: BTreeMap<PathBuf, Vec<u8>>) -> usize {
     campaign(&disk, 0..3);
     let text = folder.read(RUNS).expect("readable").expect("there");
     let notes = String::from_utf8_lossy(&text).contains("\nmy notes\n");
-    let lines = Lines::parse(text, Builds::This);
+    let lines = Lines::read(&folder, RUNS, Builds::This).expect("readable").expect("there");
     let there = |seed: &u64| lines.get::<BTreeMap<String, serde_json::Value>>("a", *seed).is_some();
     assert!((0..3).all(|seed| lines.line("b", seed).is_some()), "what ended afterwards is there");
     (0..400).filter(|seed| !there(seed)).count() + usize::from(!notes)

@@ -1,11 +1,11 @@
 //! The output folder given by `--out`. A lock admits one writing process at a time, and files are replaced atomically.
 //! A file that cannot be read is reported as an error, never treated as empty.
 
-use std::io;
+use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
 use output::FolderLock;
-use output::disk::{Disk, RealDisk, replace};
+use output::disk::{Disk, RealDisk, Source, replace};
 
 use crate::format::error::ScenarioError;
 
@@ -62,8 +62,23 @@ impl Folder {
     /// # Errors
     /// If the file exists but cannot be read.
     pub fn read(&self, name: &str) -> Result<Option<Vec<u8>>, ScenarioError> {
+        self.read_with(name, |mut source| {
+            let mut bytes = Vec::new();
+            source.read_to_end(&mut bytes).map(|_| bytes)
+        })
+    }
+
+    /// Like `read`, for a file that is too large for memory.
+    pub(super) fn read_with<T>(
+        &self,
+        name: &str,
+        read: impl FnOnce(Box<dyn Source>) -> io::Result<T>,
+    ) -> Result<Option<T>, ScenarioError> {
         let path = self.path.join(name);
-        self.disk.read(&path).map_err(|reason| io_error(&path, reason))
+        self.disk
+            .open(&path)
+            .and_then(|source| source.map(read).transpose())
+            .map_err(|reason| io_error(&path, reason))
     }
 
     /// Writes a file into the folder.
@@ -71,13 +86,40 @@ impl Folder {
     /// # Errors
     /// If that would replace a user's work, and any I/O error. The file is never left partly written.
     pub fn write(&self, name: &str, bytes: &[u8]) -> Result<(), ScenarioError> {
-        output::folder::write(&self.path, name, bytes).map(drop).map_err(unwritten)
+        self.write_with(name, |out| out.write_all(bytes))
+    }
+
+    /// Like `write`, for contents that are too large for memory.
+    ///
+    /// # Errors
+    /// Those of `write`.
+    pub fn write_with(
+        &self,
+        name: &str,
+        write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+    ) -> Result<(), ScenarioError> {
+        output::folder::write_with(&self.path, name, write).map(drop).map_err(unwritten)
     }
 
     /// Replaces a file that Squall has read and recognised, with contents that keep all of it that counts.
     pub(super) fn update(&self, name: &str, bytes: &[u8]) -> Result<(), ScenarioError> {
         let path = self.path.join(name);
-        replace(&*self.disk, &path, bytes).map_err(|reason| io_error(&path, reason))
+        replace(&*self.disk, &path, Box::new(|out| out.write_all(bytes)))
+            .map_err(|reason| io_error(&path, reason))
+    }
+
+    /// Like `update`, with contents that `convert` makes from the file's own.
+    pub(super) fn convert(
+        &self,
+        name: &str,
+        convert: impl FnOnce(&mut dyn Source, &mut dyn Write) -> io::Result<()>,
+    ) -> Result<(), ScenarioError> {
+        let path = self.path.join(name);
+        let contents = |out: &mut dyn Write| {
+            let mut source = self.disk.open(&path)?.ok_or(io::ErrorKind::NotFound)?;
+            convert(&mut *source, out)
+        };
+        replace(&*self.disk, &path, Box::new(contents)).map_err(|reason| io_error(&path, reason))
     }
 
     pub(super) fn append(&self, name: &str, bytes: &[u8]) -> io::Result<usize> {

@@ -8,10 +8,11 @@ use std::io;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use output::disk::Source;
 use serde::Serialize;
 
 use super::folder::{Folder, io_error};
-use super::log_format::{Builds, Lines, canonicalize, line, repair, retire};
+use super::log_format::{Builds, Condition, Index, Lines, condition, line, lines, repair, retire};
 use super::premises::PremiseFile;
 use crate::format::error::ScenarioError;
 
@@ -46,23 +47,28 @@ impl<'a> Log<'a> {
     /// # Errors
     /// If the file cannot be read or is not a run log.
     pub fn open(folder: &'a Folder, name: &'static str) -> Result<Log<'a>, ScenarioError> {
-        let found = folder.read(name)?;
-        let Some(text) = repair(found.as_deref().unwrap_or_default()) else {
+        let condition = folder.read_with(name, |mut source| condition(&mut *source))?;
+        if condition == Some(Condition::NoLog) {
             return Err(ScenarioError::Folder(format!(
                 "{} is not a log of finished runs: choose another --out",
                 folder.path().join(name).display()
             )));
-        };
+        }
         let mut premises = PremiseFile::read(folder, name)?;
-        let (mut lines, mut staleness) = (Lines::parse(text, Builds::This), premises.failure());
+        match condition {
+            None => folder.update(name, b"")?,
+            Some(Condition::Torn) => folder.convert(name, repair)?,
+            Some(_) => {}
+        }
+        let mut staleness = premises.failure();
+        let read = || Lines::read(folder, name, Builds::This).map(Option::unwrap_or_default);
         if staleness.is_some() {
-            staleness = staleness.filter(|_| lines.runs().next().is_some());
-            lines = Lines::parse(retire(lines.text()), Builds::This);
+            let has_runs = read()?.runs().next().is_some();
+            staleness = staleness.filter(|_| has_runs);
+            folder.convert(name, retire)?;
             premises.clear();
         }
-        if found.is_none_or(|found| found != lines.text()) {
-            folder.update(name, lines.text())?;
-        }
+        let lines = read()?;
         let end = Mutex::new(WriteBuffer { unwritten: Vec::new(), synced: now(), premises });
         Ok(Log { folder, name, found: lines, staleness, end })
     }
@@ -84,10 +90,13 @@ impl<'a> Log<'a> {
         self.append(line(hash, seed, run).as_bytes());
     }
 
-    /// Appends raw lines, such as those of another log.
-    pub fn add_lines(&self, lines: &[u8]) {
+    /// Appends all lines of another log.
+    ///
+    /// # Errors
+    /// If that cannot be read.
+    pub fn add_lines(&self, other: &mut dyn Source) -> io::Result<()> {
         self.end.lock().unwrap_or_else(PoisonError::into_inner).premises.admit_foreign_runs();
-        self.append(lines);
+        lines(other)?.try_for_each(|line| line.map(|line| self.append(&line)))
     }
 
     fn append(&self, lines: &[u8]) {
@@ -116,20 +125,22 @@ impl<'a> Log<'a> {
         Ok(())
     }
 
-    /// Flushes the log and rewrites it in canonical order.
+    /// Flushes the log and rewrites it in canonical order. It then has no runs to reuse.
     ///
     /// # Errors
     /// If a write fails. Runs already in the file are preserved.
-    pub fn close(&self) -> Result<(), ScenarioError> {
-        let mut end = self.end.lock().unwrap_or_else(PoisonError::into_inner);
-        self.write(&mut end)?;
-        let text = self.folder.read(self.name)?.unwrap_or_default();
-        let ordered = canonicalize(&text);
-        if ordered == text {
-            let synced = self.folder.sync(self.name);
-            return synced.map_err(|reason| io_error(&self.folder.path().join(self.name), reason));
+    pub fn close(&mut self) -> Result<(), ScenarioError> {
+        // Some file systems cannot replace a file that is open.
+        self.found = Lines::default();
+        self.write(&mut self.end.lock().unwrap_or_else(PoisonError::into_inner))?;
+        let index = self.folder.read_with(self.name, |mut source| Index::of(&mut *source, Builds::This))?;
+        match index.filter(|index| !index.is_canonical()) {
+            Some(index) => self.folder.convert(self.name, |source, out| index.canonicalize(source, out)),
+            None => {
+                let synced = self.folder.sync(self.name);
+                synced.map_err(|reason| io_error(&self.folder.path().join(self.name), reason))
+            }
         }
-        self.folder.update(self.name, &ordered)
     }
 }
 

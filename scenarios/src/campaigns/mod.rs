@@ -33,6 +33,7 @@ use crate::format::error::ScenarioError;
 use crate::format::escape::panic_message;
 use crate::format::limits::ProgressHandle;
 use crate::format::validated::ValidScenario;
+use crate::runner::parallel::with_jobs;
 use crate::runner::{Outcome, RunRequest};
 use folder::Folder;
 use log::Log;
@@ -41,6 +42,13 @@ use seeds::Seeds;
 
 pub use checks::metric::on_request::MARK_PREFIX;
 pub use run_summary::{RunKey, RunSummary, RunTable};
+
+/// A stream holds the results of one batch of runs. Jobs idle at its end, so each gets many runs.
+const BATCH_MIN: usize = 1_024;
+const BATCH_PER_JOB: usize = 64;
+
+/// A function that makes one run.
+type RunOne<'a> = &'a (dyn Fn(&ValidScenario, u64, &Arc<ProgressHandle>) -> Outcome + Sync);
 
 /// One side of a comparison, or one point of a sweep.
 #[derive(Clone, Debug)]
@@ -144,67 +152,98 @@ impl<'a> Campaign<'a> {
         scenarios: &[(usize, &ValidScenario)],
         seeds: &Seeds,
     ) -> Vec<(RunKey, T)> {
-        self.run_by(scenarios, seeds, &|loaded, seed, pulse| {
-            let request = RunRequest::new(loaded, seed).pulse(pulse);
-            let request = if T::READS_VALUES { request } else { request.summary_only() };
-            if T::IS_FOR_STUDY { request.outcome_at_stated_values() } else { request.outcome() }
-        })
+        self.run_by(scenarios, seeds, &run_for::<T>)
     }
 
-    /// Like `run`, but calls the given function to execute each run.
+    /// Like `run_all`, but calls the given function to execute each run.
     pub fn run_by<T: Summarize>(
         &mut self,
         scenarios: &[(usize, &ValidScenario)],
         seeds: &Seeds,
-        run_one: &(dyn Fn(&ValidScenario, u64, &Arc<ProgressHandle>) -> Outcome + Sync),
+        run_one: RunOne<'_>,
     ) -> Vec<(RunKey, T)> {
         // Return early to avoid iterating over a possibly huge range of seeds.
         if scenarios.is_empty() {
             return Vec::new();
         }
+        self.plan(scenarios, seeds);
+        with_jobs(self.jobs, || self.run_batch(scenarios, &mut seeds.iter(), run_one))
+    }
+
+    /// Runs a scenario with each seed, reusing logged runs. Passes the results to `take` in the order of their seeds,
+    /// and keeps none.
+    pub fn stream<T: Summarize>(
+        &mut self,
+        loaded: &ValidScenario,
+        seeds: &Seeds,
+        take: &mut (dyn FnMut(u64, T) + Send),
+    ) {
+        let scenarios = [(0, loaded)];
+        self.plan(&scenarios, seeds);
+        with_jobs(self.jobs, || {
+            let size = BATCH_MIN.max(BATCH_PER_JOB * rayon::current_num_threads());
+            let mut seeds = seeds.iter().peekable();
+            while seeds.peek().is_some() && !self.is_stopped() {
+                let runs = self.run_batch(&scenarios, &mut seeds.by_ref().take(size), &run_for::<T>);
+                runs.into_iter().for_each(|(key, run)| take(key.seed, run));
+            }
+        });
+    }
+
+    /// Stores the scenarios, and announces the runs that the log lacks.
+    fn plan(&mut self, scenarios: &[(usize, &ValidScenario)], seeds: &Seeds) {
         if let Some(out) = &mut self.out {
             // Write the manifest before running anything. If that fails, `close` retries and reports the error.
             scenarios.iter().for_each(|(_, loaded)| out.is_dirty |= out.recipe.insert(loaded));
             let _ = out.write_manifest();
         }
-        let log = self.log();
         let found = |loaded: &ValidScenario| {
-            log.map_or(0, |log| log.found().seeds(&loaded.hash, seeds).count() as u64)
+            self.log().map_or(0, |log| log.found().seeds(&loaded.hash, seeds).count() as u64)
         };
         let known: u64 = scenarios.iter().map(|(_, loaded)| found(loaded)).sum();
         self.progress.planned(seeds.count().saturating_mul(scenarios.len() as u64) - known);
-        let attempt = |(seed, candidate, loaded): (u64, usize, &ValidScenario)| {
-            let key = RunKey { seed, candidate };
-            if let Some(summary) = log.and_then(|log| log.found().get(&loaded.hash, seed)) {
-                return Some((key, summary));
-            }
-            let pulse = Arc::new(ProgressHandle::default());
-            self.progress.run_began(loaded, &pulse);
-            // `AssertUnwindSafe` is sound because a run owns all the state that it mutates.
-            let ended = catch_unwind(AssertUnwindSafe(|| {
-                let outcome = run_one(loaded, seed, &pulse);
-                (outcome.record.events, T::of(outcome))
-            }));
-            let (events, summary) = ended.unwrap_or_else(|panic| (0, T::panicked(panic_message(&*panic))));
-            if pulse.is_stopped() {
-                return None;
-            }
-            // Do not log a run that exhausted this machine's resources, so that it is retried later, perhaps elsewhere.
-            if let Some(log) = log.filter(|_| !pulse.is_low_on_memory()) {
-                log.add(&loaded.hash, seed, &summary);
-            }
-            self.progress.ended(summary.is_failure(), events);
-            Some((key, summary))
-        };
+    }
+
+    fn run_batch<T: Summarize>(
+        &self,
+        scenarios: &[(usize, &ValidScenario)],
+        seeds: &mut (dyn Iterator<Item = u64> + Send),
+        run_one: RunOne<'_>,
+    ) -> Vec<(RunKey, T)> {
         // Iterate lazily, so that seeds that never run cost nothing.
-        let all =
-            seeds.iter().flat_map(|seed| scenarios.iter().map(move |(index, own)| (seed, *index, *own)));
-        let wanted = all.take_while(|_| !self.is_stopped());
-        let mut runs: Vec<(RunKey, T)> = crate::runner::parallel::with_jobs(self.jobs, || {
-            wanted.par_bridge().filter_map(attempt).collect()
-        });
+        let all = seeds.flat_map(|seed| scenarios.iter().map(move |(index, own)| (seed, *index, *own)));
+        let attempt = |(seed, candidate, loaded)| {
+            Some((RunKey { seed, candidate }, self.attempt(loaded, seed, run_one)?))
+        };
+        let mut runs: Vec<(RunKey, T)> =
+            all.take_while(|_| !self.is_stopped()).par_bridge().filter_map(attempt).collect();
         runs.sort_by_key(|(key, _)| *key);
         runs
+    }
+
+    /// Returns the logged result of a run, or else makes it. Returns `None` if the run is interrupted.
+    fn attempt<T: Summarize>(&self, loaded: &ValidScenario, seed: u64, run_one: RunOne<'_>) -> Option<T> {
+        let log = self.log();
+        if let Some(summary) = log.and_then(|log| log.found().get(&loaded.hash, seed)) {
+            return Some(summary);
+        }
+        let pulse = Arc::new(ProgressHandle::default());
+        self.progress.run_began(loaded, &pulse);
+        // `AssertUnwindSafe` is sound because a run owns all the state that it mutates.
+        let ended = catch_unwind(AssertUnwindSafe(|| {
+            let outcome = run_one(loaded, seed, &pulse);
+            (outcome.record.events, T::of(outcome))
+        }));
+        let (events, summary) = ended.unwrap_or_else(|panic| (0, T::panicked(panic_message(&*panic))));
+        if pulse.is_stopped() {
+            return None;
+        }
+        // Do not log a run that exhausted this machine's resources, so that it is retried later, perhaps elsewhere.
+        if let Some(log) = log.filter(|_| !pulse.is_low_on_memory()) {
+            log.add(&loaded.hash, seed, &summary);
+        }
+        self.progress.ended(summary.is_failure(), events);
+        Some(summary)
     }
 
     /// Flushes pending writes and rewrites the log in canonical order.
@@ -215,6 +254,13 @@ impl<'a> Campaign<'a> {
         let Some(out) = &mut self.out else { return Ok(()) };
         out.log.close().and(out.write_manifest())
     }
+}
+
+/// Makes a run with the options that its summary allows.
+fn run_for<T: Summarize>(loaded: &ValidScenario, seed: u64, pulse: &Arc<ProgressHandle>) -> Outcome {
+    let request = RunRequest::new(loaded, seed).pulse(pulse);
+    let request = if T::READS_VALUES { request } else { request.summary_only() };
+    if T::IS_FOR_STUDY { request.outcome_at_stated_values() } else { request.outcome() }
 }
 
 impl OutputDir<'_> {

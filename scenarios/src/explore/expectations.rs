@@ -4,7 +4,7 @@ use checks::stats::summary::wilson;
 use indexmap::IndexMap;
 use sim_core::Ratio;
 
-use super::{Exploration, SeedSummary};
+use super::Exploration;
 use crate::format::schema::{CheckSpec, Expect, Scenario};
 use crate::format::validated::ValidScenario;
 use crate::runner::caveats::Caveat;
@@ -13,7 +13,7 @@ use crate::runner::verdicts::rule::shortage;
 
 /// Returns the share of the runs that fail each check, without the checks that never fail.
 pub(super) fn shares(found: &Exploration, scenario: &Scenario) -> IndexMap<String, f64> {
-    let runs = found.summaries().count() as f64;
+    let runs = (found.runs.count() - found.tally.panics) as f64;
     let counts = scenario.all_checks().map(|check| (check.name(), failures(found, &check.name())));
     counts.filter(|(_, failed)| *failed > 0).map(|(name, failed)| (name, failed as f64 / runs)).collect()
 }
@@ -21,19 +21,14 @@ pub(super) fn shares(found: &Exploration, scenario: &Scenario) -> IndexMap<Strin
 /// Returns a message for each unmet expectation.
 pub(super) fn unmet(found: &Exploration, loaded: &ValidScenario) -> Vec<String> {
     let (scenario, expect) = (&loaded.scenario, loaded.expects());
-    let runs = found.summaries().count() as u64;
+    let panics = found.tally.panics;
+    let runs = found.runs.count() - panics;
     let mut unmet = Vec::new();
-    let panics = found.runs.len() as u64 - runs;
     if panics > 0 {
-        unmet.push(format!("{panics} of {} runs panicked", found.runs.len()));
+        unmet.push(format!("{panics} of {} runs panicked", found.runs.count()));
     }
-    let mut unexpected = found.runs.iter().filter(|run| run.result.is_ok() && run.is_unexpected());
-    if let Some(first) = unexpected.next() {
-        let count = 1 + unexpected.count();
-        unmet.push(format!(
-            "{count} of {runs} runs had an unexpected result, the first with seed {}",
-            first.seed
-        ));
+    if let Some((count, first)) = found.tally.unexpected {
+        unmet.push(format!("{count} of {runs} runs had an unexpected result, the first with seed {first}"));
     }
     // If a fix removed the expected violation, it is acceptable for the marks that led up to it to be missing too.
     let is_cured = matches!(&expect, Expect::Violates { check, share }
@@ -61,14 +56,11 @@ pub(super) fn unmet(found: &Exploration, loaded: &ValidScenario) -> Vec<String> 
 
 /// Returns a message for each check, fault and property that too few runs have tested.
 fn without_evidence(found: &Exploration, scenario: &Scenario) -> Vec<String> {
-    let runs = found.runs.len() as u64;
-    let mut untested: IndexMap<&str, u64> = IndexMap::new();
-    for name in found.summaries().flat_map(|(_, run)| &run.untested) {
-        *untested.entry(name).or_default() += 1;
-    }
-    untested.retain(|name, _| *name != FAULTS && !scenario.is_sometimes_check(name));
-    let of_check = |(name, count): (&str, u64)| shortage(name, runs.saturating_sub(count), runs);
-    let mut messages: Vec<String> = untested.into_iter().filter_map(of_check).collect();
+    let runs = found.runs.count();
+    let untested = found.tally.untested.iter();
+    let of_checks = untested.filter(|(name, _)| *name != FAULTS && !scenario.is_sometimes_check(name));
+    let mut messages: Vec<String> =
+        of_checks.filter_map(|(name, count)| shortage(name, runs.saturating_sub(*count), runs)).collect();
     if !found.caveats.contains(&Caveat::NoCheck) {
         let of_faults = found.caveats.untested_faults(scenario);
         messages.extend(of_faults.iter().map(|doubt| format!("in every run, {}", about_faults(doubt))));
@@ -79,9 +71,7 @@ fn without_evidence(found: &Exploration, scenario: &Scenario) -> Vec<String> {
 }
 
 fn failures(found: &Exploration, name: &str) -> u64 {
-    let fails =
-        |summary: &SeedSummary| summary.failed.iter().any(|check| check.name == name && check.is_fail());
-    found.summaries().filter(|(_, summary)| fails(summary)).count() as u64
+    found.tally.of_check(name).failed
 }
 
 /// Returns a message if the observed failure rate is outside the expected range by more than 3 standard errors (Wilson

@@ -38,9 +38,9 @@ pub fn ignoring(scenario: &Scenario, failures: &BTreeSet<String>) -> Option<Stri
 }
 
 /// Repeats the runs of `found` until none ends at a failure that it could ignore. Each has its seed and its marks.
-pub(super) fn behind<'a>(
+pub(super) fn behind(
     loaded: &ValidScenario,
-    found: impl Iterator<Item = (u64, &'a IndexMap<String, u64>)>,
+    found: impl Iterator<Item = (u64, IndexMap<String, u64>)>,
     jobs: usize,
     stop: &AtomicBool,
 ) -> Vec<HiddenFailure> {
@@ -48,7 +48,8 @@ pub(super) fn behind<'a>(
     let mut ignored = BTreeSet::from_iter(model.ignored().1.iter().cloned());
     let names =
         |marks: &IndexMap<String, u64>| BTreeSet::from_iter(ignorable(marks.keys()).map(String::from));
-    let mut runs = Vec::from_iter(found.map(|(seed, marks)| (seed, names(marks))));
+    let found = found.map(|(seed, marks)| (seed, names(&marks)));
+    let mut runs = Vec::from_iter(found.filter(|(_, failed)| !failed.is_empty()));
     let mut hidden = Vec::new();
     for _ in 0..DEPTH_MAX {
         runs.retain(|(_, failed)| !failed.is_subset(&ignored));

@@ -1,10 +1,12 @@
 //! Runs one scenario with many seeds in parallel. The result does not depend on the number of threads.
 
+mod document;
 mod expectations;
 mod failed_check;
 pub mod hidden;
+pub mod runs;
+pub mod tally;
 
-use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;
 
 use checks::metric::gossip::infection_curve::Curve;
@@ -18,7 +20,7 @@ pub use checks::stats::summary::Summary;
 pub use failed_check::FailedCheck;
 
 use crate::campaigns::caveat_tally::CaveatTally;
-use crate::campaigns::coverage::mark_coverage;
+use crate::campaigns::coverage::{Coverage, mark_features};
 use crate::campaigns::property_tally::PropertyTally;
 use crate::campaigns::run_summary::unbounded_metrics;
 use crate::campaigns::seeds::Seeds;
@@ -31,10 +33,13 @@ use crate::runner::caveats::Caveat;
 use crate::runner::failure::FailureId;
 use crate::runner::verdicts::doubts::FAULTS;
 use crate::runner::verdicts::program::ignorable;
+use document::Document;
 use hidden::HiddenFailure;
+use runs::Runs;
+use tally::Tally;
 
 /// The result of one seed in an exploration.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct SeedRun {
     pub seed: u64,
     /// The run's summary, or its panic message.
@@ -119,7 +124,7 @@ pub fn causes(line: &[u8]) -> Vec<FailureId> {
 pub const PANIC: &str = crate::runner::panics::CHECK;
 
 /// The aggregated results of running one scenario with many seeds.
-#[derive(Clone, Debug)]
+#[derive(Debug, Default)]
 pub struct Exploration {
     /// The scenario's name.
     pub scenario: String,
@@ -127,8 +132,9 @@ pub struct Exploration {
     pub scenario_hash: String,
     /// Overrides applied to the scenario.
     pub overrides: Vec<String>,
-    /// All finished runs, sorted by seed.
-    pub runs: Vec<SeedRun>,
+    pub runs: Runs,
+    pub tally: Tally,
+    coverage: Coverage,
     /// Summary statistics of each metric over all runs.
     pub metrics: IndexMap<String, Summary>,
     /// Total occurrences of each mark over all runs.
@@ -155,7 +161,7 @@ impl Exploration {
     /// Returns the number of runs that failed a check or panicked.
     #[must_use]
     pub fn failed(&self) -> u64 {
-        self.runs.iter().filter(|run| run.is_failure()).count() as u64
+        self.tally.failed
     }
 
     /// Returns `fail` if a run failed, `pass` if enough runs have evidence and none may hide a failure, and otherwise
@@ -174,17 +180,13 @@ impl Exploration {
     /// It leaves out limits and faults, which the caveats count, and `Sometimes`, which needs only one run.
     #[must_use]
     pub fn undecided(&self, scenario: &Scenario) -> Vec<String> {
-        let mut checks: BTreeMap<&str, (u64, &str)> = BTreeMap::new();
-        let open = self.summaries().filter(|(_, run)| run.verdict != "fail").flat_map(|(_, run)| &run.failed);
-        for check in open.filter(|check| ![limits::CHECK, FAULTS].contains(&check.name.as_str())) {
-            if !scenario.is_sometimes_check(&check.name) {
-                checks.entry(&check.name).or_insert((0, &check.detail)).0 += 1;
-            }
-        }
-        let runs = self.runs.len();
-        let sentence =
-            |(name, (count, reason))| format!("{name}: unknown in {count} of {runs} runs: {reason}");
-        checks.into_iter().map(sentence).collect()
+        let runs = self.runs.count();
+        let is_shown =
+            |name: &str| ![limits::CHECK, FAULTS].contains(&name) && !scenario.is_sometimes_check(name);
+        let checks = self.tally.undecided.iter().filter(|(name, _)| is_shown(name));
+        checks
+            .map(|(name, (count, reason))| format!("{name}: unknown in {count} of {runs} runs: {reason}"))
+            .collect()
     }
 
     /// Returns the sentence of each caveat, except the doubts that `unexpected` or `undecided` state.
@@ -200,77 +202,42 @@ impl Exploration {
     /// A behavior is a mark together with its count in a run, bucketed by power of two.
     #[must_use]
     pub fn behaviours(&self) -> (usize, f64) {
-        mark_coverage(self.summaries().map(|(_, summary)| &summary.marks))
+        (self.coverage.count(), self.coverage.chance_of_new())
     }
 
-    /// Returns the JSON document that `explore --json` prints.
+    /// Returns the document that `explore --json` prints, to serialize.
+    #[must_use]
+    pub fn document(&self) -> Document<'_> {
+        Document(self)
+    }
+
+    /// Returns the same document in memory.
     #[must_use]
     pub fn to_json(&self) -> Value {
-        let hidden = self.hidden.iter().map(|failure| json!(failure));
-        let failures: Vec<Value> =
-            self.runs.iter().flat_map(|run| self.failures(run)).chain(hidden).collect();
-        let undecided: Vec<u64> =
-            self.summaries().filter(|(_, s)| s.verdict == "unknown").map(|(seed, _)| seed).collect();
-        let (behaviours, chance_of_new) = self.behaviours();
-        let mut document = json!({
-            "schema": 1,
-            "scenario": self.scenario,
-            "scenario_hash": self.scenario_hash,
-            "version": crate::format::build_id::VERSION,
-            "verdict": self.verdict(),
-            "runs": self.runs.len(),
-            "failed": self.failed(),
-            "failures": failures,
-            "unknown": undecided,
-            "shares": self.shares,
-            "as_expected": self.as_expected,
-            "unexpected": self.unexpected,
-            "stopped": self.stopped,
-            "marks": self.marks,
-            "behaviours": behaviours,
-            "chance_of_new": chance_of_new,
-            "metrics": self.metrics,
-            "fingerprint": self.fingerprint.to_string(),
-            "caveats": self.caveats.to_json(),
-        });
-        if !self.unbounded.is_empty() {
-            document["unbounded"] = json!(self.unbounded);
-        }
-        self.properties.add_to(&mut document);
-        document
+        json!(self.document())
+    }
+
+    /// Returns whether one of the runs has this seed.
+    #[must_use]
+    pub fn has_seed(&self, seed: u64) -> bool {
+        self.runs.seeds().is_some_and(|seeds| seeds.contains(&seed))
+            && self.runs.iter().any(|run| run.seed == seed)
     }
 
     /// Returns whether a run has had a failure behind which [`Exploration::look_behind`] would search.
     #[must_use]
     pub fn may_hide_failures(&self) -> bool {
-        self.summaries()
-            .any(|(_, run)| !run.failed.is_empty() && ignorable(run.marks.keys()).next().is_some())
+        let hides =
+            |run: &SeedSummary| !run.failed.is_empty() && ignorable(run.marks.keys()).next().is_some();
+        ignorable(self.marks.keys()).next().is_some()
+            && self.runs.notable().any(|run| run.result.as_ref().is_ok_and(hides))
     }
 
     /// Fills `hidden`, with further runs.
     pub fn look_behind(&mut self, loaded: &ValidScenario, jobs: usize, stop: &AtomicBool) {
-        self.hidden =
-            hidden::behind(loaded, self.summaries().map(|(seed, run)| (seed, &run.marks)), jobs, stop);
-    }
-
-    /// Returns a JSON entry for each failure in `run`, including the replay command.
-    #[must_use]
-    pub fn failures(&self, run: &SeedRun) -> Vec<Value> {
-        let entry = |check: &str, detail: &str| {
-            json!({
-                "seed": run.seed,
-                "check": check,
-                "detail": detail,
-                "replay": self.replay_command(run.seed),
-            })
-        };
-        match &run.result {
-            Err(panic) => vec![entry("panic", panic)],
-            Ok(summary) => {
-                let failed = summary.failed.iter().filter(|check| check.is_fail());
-                failed.map(|check| entry(&check.name, &check.detail)).collect::<Vec<_>>()
-            }
-        }
+        let marks =
+            self.runs.iter().filter_map(|run| Some((run.seed, run.result.as_ref().ok()?.marks.clone())));
+        self.hidden = hidden::behind(loaded, marks, jobs, stop);
     }
 
     /// Returns the command line that replays `seed`.
@@ -279,65 +246,51 @@ impl Exploration {
         crate::runner::replay::command("replay", &self.scenario, &self.overrides, seed)
     }
 
-    fn summaries(&self) -> impl Iterator<Item = (u64, &SeedSummary)> {
-        self.runs.iter().filter_map(|run| run.result.as_ref().ok().map(|summary| (run.seed, summary)))
-    }
-
-    fn tally_properties(&self, loaded: &ValidScenario) -> PropertyTally {
-        let mut tally = PropertyTally::default();
-        self.summaries().for_each(|(_, run)| tally.add(&loaded.scenario.model, run.marks.keys()));
-        tally
-    }
-
     /// Aggregates `runs`, which must be sorted by seed so that the result does not depend on the thread count.
-    pub fn of(loaded: &ValidScenario, runs: Vec<(RunKey, LoggedRun)>, stopped: bool) -> Exploration {
-        let mut caveats = CaveatTally::default();
-        runs.iter().for_each(|(key, run)| caveats.add(key.seed, None, &run.caveats));
-        let mut unbounded: IndexMap<String, u64> = IndexMap::new();
-        for name in runs.iter().flat_map(|(_, run)| &run.unbounded) {
-            *unbounded.entry(name.clone()).or_default() += 1;
+    pub fn of(
+        loaded: &ValidScenario,
+        runs: impl IntoIterator<Item = (RunKey, LoggedRun)>,
+        stopped: bool,
+    ) -> Exploration {
+        let mut found = Exploration::default();
+        runs.into_iter().for_each(|(key, run)| found.add(loaded, key.seed, run));
+        found.conclude(loaded, stopped)
+    }
+
+    fn add(&mut self, loaded: &ValidScenario, seed: u64, logged: LoggedRun) {
+        self.caveats.add(seed, None, &logged.caveats);
+        for name in &logged.unbounded {
+            *self.unbounded.entry(name.clone()).or_default() += 1;
         }
-        let runs = runs.into_iter().map(|(key, run)| run.into_seed_run(key.seed)).collect();
-        let mut exploration = Exploration {
-            scenario: loaded.name.clone(),
-            scenario_hash: loaded.hash.clone(),
-            overrides: loaded.overrides.clone(),
-            runs,
-            metrics: IndexMap::new(),
-            marks: IndexMap::new(),
-            shares: IndexMap::new(),
-            fingerprint: Fingerprint::default(),
-            as_expected: true,
-            unexpected: Vec::new(),
-            stopped,
-            caveats,
-            properties: PropertyTally::default(),
-            unbounded,
-            hidden: Vec::new(),
-        };
-        let mut values: IndexMap<String, Vec<f64>> = IndexMap::new();
-        let mut marks: IndexMap<String, u64> = IndexMap::new();
-        let mut fingerprint = Fingerprint::default();
-        for (seed, summary) in exploration.summaries() {
-            for (name, value) in &summary.metrics {
-                values.entry(name.clone()).or_default().push(*value);
-            }
+        let run = logged.into_seed_run(seed);
+        if let Ok(summary) = &run.result {
             for (name, count) in &summary.marks {
-                *marks.entry(name.clone()).or_default() += count;
+                *self.marks.entry(name.clone()).or_default() += count;
             }
             let [high, low] = summary.fingerprint.words();
-            fingerprint.absorb([seed, high, low, summary.events]);
+            self.fingerprint.absorb([seed, high, low, summary.events]);
+            self.coverage.add(mark_features(&summary.marks));
+            self.properties.add(&loaded.scenario.model, summary.marks.keys());
         }
-        marks.sort_unstable_keys();
-        exploration.metrics =
-            values.into_iter().filter_map(|(name, values)| Some((name, Summary::of(values)?))).collect();
-        exploration.marks = marks;
-        exploration.fingerprint = fingerprint;
-        exploration.properties = exploration.tally_properties(loaded);
-        exploration.shares = expectations::shares(&exploration, &loaded.scenario);
-        exploration.unexpected = expectations::unmet(&exploration, loaded);
-        exploration.as_expected = exploration.unexpected.is_empty();
-        exploration
+        self.tally.add(&run);
+        self.runs.push(run);
+    }
+
+    fn conclude(mut self, loaded: &ValidScenario, stopped: bool) -> Exploration {
+        self.scenario.clone_from(&loaded.name);
+        self.scenario_hash.clone_from(&loaded.hash);
+        self.overrides.clone_from(&loaded.overrides);
+        self.stopped = stopped;
+        self.marks.sort_unstable_keys();
+        for name in self.runs.metric_names() {
+            let mut values = self.runs.column(name);
+            values.retain(|value| !value.is_nan());
+            self.metrics.extend(Summary::of(values).map(|summary| (name.clone(), summary)));
+        }
+        self.shares = expectations::shares(&self, &loaded.scenario);
+        self.unexpected = expectations::unmet(&self, loaded);
+        self.as_expected = self.unexpected.is_empty();
+        self
     }
 }
 
@@ -346,6 +299,33 @@ impl SeedRun {
     #[must_use]
     pub fn is_failure(&self) -> bool {
         self.result.as_ref().map_or(true, |summary| summary.verdict == "fail")
+    }
+
+    /// Returns the name and the detail of each check that failed, or of the panic.
+    #[must_use]
+    pub fn failures(&self) -> Vec<(&str, &str)> {
+        match &self.result {
+            Err(panic) => vec![(PANIC, panic)],
+            Ok(summary) => {
+                let failed = summary.failed.iter().filter(|check| check.is_fail());
+                failed.map(|check| (check.name.as_str(), check.detail.as_str())).collect()
+            }
+        }
+    }
+
+    /// Returns whether the run has no verdict.
+    #[must_use]
+    pub fn is_unknown(&self) -> bool {
+        self.result.as_ref().is_ok_and(|summary| summary.verdict == "unknown")
+    }
+
+    /// Returns whether the run is anything but an expected pass of all checks.
+    #[must_use]
+    pub fn is_notable(&self) -> bool {
+        !self
+            .result
+            .as_ref()
+            .is_ok_and(|run| run.verdict == "pass" && run.failed.is_empty() && run.as_expected)
     }
 
     /// Returns whether the run differs from its expectation by more than a lack of evidence.
@@ -358,9 +338,10 @@ impl SeedRun {
 /// Runs a scenario once per seed. If the campaign is interrupted, returns the runs finished so far.
 #[must_use]
 pub fn explore(loaded: &ValidScenario, seeds: &Seeds, campaign: &mut Campaign) -> Exploration {
-    let runs = campaign.run_all::<LoggedRun>(&[(0, loaded)], seeds);
-    let stopped = (runs.len() as u64) < seeds.count();
-    Exploration::of(loaded, runs, stopped)
+    let mut found = Exploration::default();
+    campaign.stream(loaded, seeds, &mut |seed, run| found.add(loaded, seed, run));
+    let stopped = found.runs.count() < seeds.count();
+    found.conclude(loaded, stopped)
 }
 
 impl SeedSummary {
@@ -425,7 +406,7 @@ mod tests {
             },
         );
         let found = Exploration::of(&loaded, runs, false);
-        assert_eq!((found.runs.len(), found.failed(), found.as_expected), (5, 1, false));
+        assert_eq!((found.runs.count(), found.failed(), found.as_expected), (5, 1, false));
         let failure = &found.to_json()["failures"][0];
         assert_eq!(failure["check"], "panic");
         assert_eq!(failure["detail"], "seed 3 trips");

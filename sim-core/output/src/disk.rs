@@ -3,23 +3,31 @@
 //! an empty file after a power loss.
 
 use std::fs::{self, File, OpenOptions};
-use std::io::{self, ErrorKind, Write};
+use std::io::{self, ErrorKind, Read, Seek, Write};
 use std::path::{Path, PathBuf};
 
 use crate::draft::Draft;
 
+/// A file that is open for reading.
+pub trait Source: Read + Seek + Send {}
+
+impl<T: Read + Seek + Send> Source for T {}
+
+/// A function that writes the contents of a file.
+pub type Contents<'a> = Box<dyn FnOnce(&mut dyn Write) -> io::Result<()> + 'a>;
+
 /// File system operations, abstracted so that tests can simulate power loss.
 pub trait Disk: Send + Sync {
-    /// Reads a file. Returns `None` only if the file does not exist.
+    /// Opens a file. Returns `None` only if the file does not exist.
     ///
     /// # Errors
     /// If the file exists but cannot be read.
-    fn read(&self, path: &Path) -> io::Result<Option<Vec<u8>>>;
+    fn open(&self, path: &Path) -> io::Result<Option<Box<dyn Source>>>;
     /// Creates or overwrites a file.
     ///
     /// # Errors
     /// Any I/O error.
-    fn create(&self, path: &Path, bytes: &[u8]) -> io::Result<()>;
+    fn create(&self, path: &Path, contents: Contents<'_>) -> io::Result<()>;
     /// Appends to a file and returns the number of bytes written, which may be fewer than given.
     ///
     /// # Errors
@@ -52,17 +60,17 @@ pub trait Disk: Send + Sync {
 pub struct RealDisk;
 
 impl Disk for RealDisk {
-    fn read(&self, path: &Path) -> io::Result<Option<Vec<u8>>> {
-        match fs::read(path) {
-            Ok(bytes) => Ok(Some(bytes)),
+    fn open(&self, path: &Path) -> io::Result<Option<Box<dyn Source>>> {
+        match File::open(path) {
+            Ok(file) => Ok(Some(Box::new(file))),
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
             Err(error) => Err(error),
         }
     }
 
-    fn create(&self, path: &Path, bytes: &[u8]) -> io::Result<()> {
+    fn create(&self, path: &Path, contents: Contents<'_>) -> io::Result<()> {
         let mut draft = Draft::new(path.into())?;
-        draft.fill(|out| out.write_all(bytes))?;
+        draft.fill(contents)?;
         draft.keep()
     }
 
@@ -96,13 +104,13 @@ impl Disk for RealDisk {
 }
 
 /// Replaces a file atomically, even across a power loss. The caller holds the folder's lock, and has read the file:
-/// `bytes` keep all of it that counts.
+/// `contents` keep all of it that counts.
 ///
 /// # Errors
 /// Any I/O error. The file is never left partly written.
-pub fn replace(disk: &dyn Disk, path: &Path, bytes: &[u8]) -> io::Result<()> {
+pub fn replace(disk: &dyn Disk, path: &Path, contents: Contents<'_>) -> io::Result<()> {
     let part = part_of(path);
-    disk.create(&part, bytes)?;
+    disk.create(&part, contents)?;
     publish(disk, &part, path)
 }
 

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::io::{self, Write as _};
+use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::disk::{self, Disk as _, RealDisk};
+use crate::disk::{self, Contents, Disk as _, RealDisk};
 use crate::error::Reason;
 use crate::{LEDGER, checksum, signatures};
 
@@ -76,20 +76,21 @@ impl Ledger {
 
     /// Stores the ledger before a file changes, so that it knows that file after a kill or a power loss.
     pub(crate) fn save(&self) -> io::Result<()> {
-        disk::replace(&RealDisk, &self.dir.join(LEDGER), &self.bytes()?)
+        disk::replace(&RealDisk, &self.dir.join(LEDGER), self.contents())
     }
 
     /// Stores the ledger without a sync. A power loss leaves an earlier one that is still true, or none.
     pub(crate) fn tidy(&self) -> io::Result<()> {
         let path = self.dir.join(LEDGER);
-        RealDisk.create(&disk::part_of(&path), &self.bytes()?)?;
+        RealDisk.create(&disk::part_of(&path), self.contents())?;
         fs::rename(disk::part_of(&path), path)
     }
 
-    fn bytes(&self) -> io::Result<Vec<u8>> {
-        let mut bytes = serde_json::to_vec(&self.checksums)?;
-        writeln!(bytes)?;
-        Ok(bytes)
+    fn contents(&self) -> Contents<'_> {
+        Box::new(|out| {
+            serde_json::to_writer(&mut *out, &self.checksums)?;
+            writeln!(out)
+        })
     }
 }
 

@@ -44,15 +44,15 @@ pub(super) fn explore(test: Test) -> Result<(), String> {
     let mut runs = vec![logged(first)];
     runs.extend(par_map(&Vec::from_iter(seeds.skip(1)), |seed| logged(attempt(&loaded, *seed))));
     let found = Exploration::of(&loaded, runs, false);
-    let failing = Vec::from_iter(found.runs.iter().filter(|run| run.is_unexpected()));
-    let Some(seed) = failing.first().map(|run| run.seed) else {
+    let failing = Vec::from_iter(found.runs.notable().filter(|run| run.is_unexpected()).map(|run| run.seed));
+    let Some(&seed) = failing.first() else {
         warn(&loaded, &found.caveats);
         return without_doubt(&found.unexpected);
     };
     Err(format!(
         "{} of {} seeds do not pass, first seed {seed}\n{}\nall its events: {SEED_VARIABLE}={seed} cargo test {}",
         failing.len(),
-        found.runs.len(),
+        found.runs.count(),
         explain(&test, &loaded, seed)?,
         loaded.name,
     ))

@@ -95,7 +95,7 @@ pub fn explore(args: &ExploreArgs) -> Result<ExitCode, CliError> {
 
 /// Returns the exit code: 3 if a run panicked, 1 if the results are unexpected or incomplete.
 pub fn exit_code(result: &Exploration) -> ExitCode {
-    if result.runs.iter().any(|run| run.result.is_err()) {
+    if result.tally.panics > 0 {
         return ExitCode::from(3);
     }
     if result.stopped { signals::stopped_code() } else { ExitCode::from(u8::from(!result.as_expected)) }
@@ -103,11 +103,11 @@ pub fn exit_code(result: &Exploration) -> ExitCode {
 
 /// Writes `explore.json`, `runs.csv` and the exploration's report to `folder`.
 pub fn write_result(folder: &Folder, loaded: &ValidScenario, result: &Exploration) -> Result<(), CliError> {
-    folder.write("explore.json", format!("{:#}\n", result.to_json()).as_bytes())?;
+    folder.write_with("explore.json", |out| terminal::write_json(out, &result.document()))?;
     tables::write_exploration(folder.path(), result);
-    let bounds = result.runs.first().zip(result.runs.last());
-    let seeds = bounds
-        .map_or_else(String::new, |(first, last)| format!(" --seeds {}..{}", first.seed, last.seed + 1));
+    let seeds = result.runs.seeds();
+    let seeds =
+        seeds.map_or_else(String::new, |seeds| format!(" --seeds {}..{}", seeds.start(), seeds.end() + 1));
     let mut screen = screen(loaded, result, false);
     screen.caveats.extend(loaded.scenario.model.caveat().map(String::from));
     let answer = screen.for_page(command("explore", &loaded.name, &loaded.overrides, None) + &seeds);
@@ -127,7 +127,7 @@ pub fn print(
     detail: Detail,
 ) -> Result<(), CliError> {
     if detail == Detail::Json {
-        return terminal::print_json(&result.to_json());
+        return terminal::print_json(&result.document());
     }
     let mut screen = screen(loaded, result, detail == Detail::All);
     if detail == Detail::Screen {
@@ -140,7 +140,7 @@ pub fn print(
 /// Returns the summary, and the command that looks deeper.
 fn screen(loaded: &ValidScenario, result: &Exploration, all: bool) -> Screen {
     let mut screen = summary(loaded, result, all);
-    match result.runs.iter().find(|run| run.is_failure()) {
+    match result.tally.first_of_kind.first() {
         Some(run) => screen.suggest_run("why it fails", "diagnose", loaded, run.seed),
         None if loaded.scenario.checks.iter().any(is_hunted) => {
             screen.suggest("rarer bugs", command("hunt", &loaded.name, &loaded.overrides, None));

@@ -1,18 +1,17 @@
 //! Formats an exploration for the terminal and for its page.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use checks::metric::failure_rate::FailureRate;
 use checks::metric::is_per_client;
 use checks::stats::proportion::Proportion;
-use models::interface::external::FAILED;
 use scenarios::catalog::main_metrics::MainMetrics;
+use scenarios::explore::tally::{CheckTally, EXAMPLES, Tally};
 use scenarios::explore::{Exploration, SeedRun};
-use scenarios::format::limits::CHECK;
 use scenarios::format::schema::Expect;
 use scenarios::format::validated::ValidScenario;
 use scenarios::runner::replay::command;
-use scenarios::runner::verdicts::doubts::FAULTS;
 use sim_core::types::number::{counted, mean_with_interval};
 
 use crate::terminal::block::Block;
@@ -22,45 +21,25 @@ use crate::terminal::summary::metrics::shows_zero;
 use crate::terminal::table::Column::{Left, Right};
 use crate::terminal::table::Table;
 
-/// Maximum number of failures listed. The rest are only counted.
-const FAILURES_SHOWN: usize = 3;
 /// Number of metrics that a summary fills up to, if the scenario has fewer main ones.
 const METRICS_MIN: usize = 5;
 
 /// Selects the failed runs to list, sorted by seed. Each check's first failure has priority, so that common failures do
 /// not hide rare ones.
-fn failures_to_list(result: &Exploration, all: bool) -> Vec<&SeedRun> {
-    let mut known: BTreeSet<&str> = BTreeSet::new();
-    let (mut first, mut others) = (Vec::new(), Vec::new());
-    for run in result.runs.iter().filter(|run| run.is_failure()) {
-        let is_first = match &run.result {
-            Err(_) => known.insert("panic"),
-            Ok(summary) => {
-                let failed = summary.failed.iter().filter(|check| check.is_fail());
-                let assertions = summary.marks.keys().filter(|mark| mark.starts_with(FAILED));
-                failed.map(|check| &check.name).chain(assertions).map(|name| known.insert(name)).max()
-                    == Some(true)
-            }
-        };
-        if is_first { first.push(run) } else { others.push(run) }
+fn failures_to_list(result: &Exploration, all: bool) -> Vec<Cow<'_, SeedRun>> {
+    if all {
+        return result.runs.notable().filter(|run| run.is_failure()).collect();
     }
-    let count = if all { usize::MAX } else { FAILURES_SHOWN.max(first.len()) };
-    let mut shown: Vec<&SeedRun> = first.into_iter().chain(others).take(count).collect();
+    let Tally { first_of_kind, first_repeats, .. } = &result.tally;
+    let shown = first_of_kind.iter().chain(first_repeats).take(EXAMPLES.max(first_of_kind.len()));
+    let mut shown = Vec::from_iter(shown.map(Cow::Borrowed));
     shown.sort_by_key(|run| run.seed);
     shown
 }
 
 /// Returns the numbers of runs that failed or are undecided, with the first of them.
 pub fn verdicts(loaded: &ValidScenario, result: &Exploration, all: bool) -> Screen {
-    let is_open = |run: &&SeedRun| {
-        let failed = run.result.as_ref().map(|summary| summary.failed.as_slice()).unwrap_or_default();
-        !failed.is_empty() && !failed.iter().any(|check| check.is_fail())
-    };
-    let open = result.runs.iter().filter(is_open).count();
-    let lacks_only_faults = |run: &&SeedRun| {
-        run.result.as_ref().is_ok_and(|run| run.untested == [FAULTS] && run.failed.len() == 1)
-    };
-    let without_faults = result.runs.iter().filter(lacks_only_faults).count();
+    let Tally { open, without_faults, .. } = result.tally;
     let counts = [(open - without_faults, "undecided"), (without_faults, "with an untested fault")];
     let undecided_runs: String = counts
         .iter()
@@ -75,11 +54,11 @@ pub fn verdicts(loaded: &ValidScenario, result: &Exploration, all: bool) -> Scre
     let mut answer = vec![format!(
         "{}: {} runs, {} failed{undecided_runs} ({expected})",
         loaded.name,
-        result.runs.len(),
+        result.runs.count(),
         result.failed()
     )];
 
-    let decided = Proportion { hits: 0, runs: (result.runs.len() - open) as u64 };
+    let decided = Proportion { hits: 0, runs: result.runs.count() - open };
     if result.verdict() == "pass" && decided.runs > 0 && loaded.scenario.all_checks().next().is_some() {
         answer.push(format!("  the failure rate is {}, with 95% confidence", decided.bounds()));
     }
@@ -92,7 +71,7 @@ pub fn verdicts(loaded: &ValidScenario, result: &Exploration, all: bool) -> Scre
         + result.properties.summary();
     let caveats = result.caveat_sentences(&loaded.scenario);
     let mut screen = Screen { answer, evidence: vec![evidence], caveats, next: Vec::new() };
-    if let Some(seed) = loaded.seed.filter(|seed| result.runs.iter().all(|run| run.seed != *seed)) {
+    if let Some(seed) = loaded.seed.filter(|seed| !result.has_seed(*seed)) {
         screen.caveats.push(format!("the saved run has seed {seed}, which is not among these"));
         screen.suggest_run("saved run", "run", loaded, seed);
     }
@@ -101,15 +80,9 @@ pub fn verdicts(loaded: &ValidScenario, result: &Exploration, all: bool) -> Scre
 
 /// Formats the rate of each check that fails, among the runs in which it has a verdict.
 fn failure_rates(result: &Exploration) -> Vec<String> {
-    let finished = || result.runs.iter().filter_map(|run| run.result.as_ref().ok());
     let rate = |name: &String| {
-        let not_passed = || {
-            finished().filter_map(|run| {
-                run.failed.iter().filter(|check| check.name == *name).max_by_key(|check| check.is_fail())
-            })
-        };
-        let hits = not_passed().filter(|check| check.is_fail()).count() as u64;
-        let runs = (finished().count() - not_passed().count()) as u64 + hits;
+        let CheckTally { failed: hits, undecided } = result.tally.of_check(name);
+        let runs = result.runs.count() - result.tally.panics - undecided;
         format!("{} fails in {}", FailureRate::Check(name).subject(), Proportion { hits, runs })
     };
     result.shares.keys().map(rate).collect()
@@ -117,14 +90,9 @@ fn failure_rates(result: &Exploration) -> Vec<String> {
 
 fn failures(loaded: &ValidScenario, result: &Exploration, all: bool) -> Block {
     let listed = failures_to_list(result, all);
-    let lines = |run: &&SeedRun| {
-        let reasons = match &run.result {
-            Err(panic) => vec![format!("panic: {panic}")],
-            Ok(summary) => {
-                let failed = summary.failed.iter().filter(|check| check.is_fail());
-                failed.map(|check| format!("{}: {}", check.name, check.detail)).collect::<Vec<_>>()
-            }
-        };
+    let lines = |run: &Cow<SeedRun>| {
+        let reasons =
+            Vec::from_iter(run.failures().iter().map(|(check, detail)| format!("{check}: {detail}")));
         let again = command("run", &loaded.name, &loaded.overrides, run.seed);
         Block::from(format!("  seed {}: {}\n", run.seed, reasons.join("; "))) + Block::command(again)
     };
@@ -161,7 +129,7 @@ pub fn summary(loaded: &ValidScenario, result: &Exploration, all: bool) -> Scree
     let marks: Vec<String> = plain.map(|(name, count)| format!("{name} {count}")).collect();
     if all && !marks.is_empty() {
         let (behaviours, chance) = result.behaviours();
-        let behaviours = phrases::behaviours(behaviours, chance, result.runs.len() as u64, "seed");
+        let behaviours = phrases::behaviours(behaviours, chance, result.runs.count(), "seed");
         screen.evidence.push(format!("marks  {}\n{behaviours}", marks.join(", ")).into());
     }
     screen
@@ -169,15 +137,11 @@ pub fn summary(loaded: &ValidScenario, result: &Exploration, all: bool) -> Scree
 
 /// Lists the seeds whose runs stopped at a resource limit.
 fn at_limits(result: &Exploration) -> String {
-    let ended = result.runs.iter().filter_map(|run| {
-        let checks = &run.result.as_ref().ok()?.failed;
-        checks.iter().find(|check| check.name == CHECK).map(|limit| (run.seed, &limit.detail))
-    });
-    let ended: Vec<_> = ended.collect();
-    let line = |(seed, reason): &(u64, &String)| format!("  seed {seed}: UNKNOWN, {reason}\n");
-    let more = ended.len().saturating_sub(FAILURES_SHOWN);
+    let Tally { limited, first_limited, .. } = &result.tally;
+    let line = |(seed, reason): &(u64, String)| format!("  seed {seed}: UNKNOWN, {reason}\n");
+    let more = limited - first_limited.len() as u64;
     let more = if more > 0 { format!("  … and {more} more ended early\n") } else { String::new() };
-    ended.iter().take(FAILURES_SHOWN).map(line).collect::<String>() + &more
+    first_limited.iter().map(line).collect::<String>() + &more
 }
 
 /// Formats the table of metric distributions, omitting per-client metrics and metrics that are always zero.

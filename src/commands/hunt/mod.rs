@@ -321,7 +321,7 @@ fn shard(
     let seeds = seeds_of(part, &whole);
     say!("squall: {} from seed {}", loaded.name, seeds.start);
     let stop = on_ctrl_c()?;
-    let (dir, log) = (folder.path(), Log::open(folder, HUNTS)?);
+    let (dir, mut log) = (folder.path(), Log::open(folder, HUNTS)?);
     log.staleness().inspect(|reason| say!("squall: the hunt in {} must run again: {reason}", dir.display()));
     let mut recipe = RunManifest::read(folder)?;
     recipe.insert(loaded);

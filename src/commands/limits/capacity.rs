@@ -56,7 +56,7 @@ pub(in crate::commands) fn study(
 pub fn capacity(args: &CapacityArgs) -> Result<ExitCode, CliError> {
     let study = study(args, &crate::cli::notes::completion)?;
     let folder = folder::open(args.out.as_deref(), Contents::Study("capacity.json"))?;
-    let log = folder.as_ref().map(|folder| Log::open(folder, LOG)).transpose()?;
+    let mut log = folder.as_ref().map(|folder| Log::open(folder, LOG)).transpose()?;
     log.iter().zip(&folder).for_each(|(log, folder)| campaign::announce_stored(log, folder, &|_| true));
     if let Some(code) = determinism_guard::check_sample([&study.loaded], study.seeds.start) {
         return Ok(code);
@@ -65,7 +65,7 @@ pub fn capacity(args: &CapacityArgs) -> Result<ExitCode, CliError> {
     let on_row = &|day: &DayCapacity| meter.announce(&format!("{}: {}", day.name, amount(day)));
     let control = Control { jobs: args.options.jobs, progress: &meter, on_row, stop, log: log.as_ref() };
     let found = meter.follow(|| study.run(control))?;
-    deferred_errors::defer(log.iter().try_for_each(Log::close));
+    deferred_errors::defer(log.iter_mut().try_for_each(Log::close));
     if found.days.is_empty() {
         say!("squall: stopped before the first result");
         return Ok(ExitCode::FAILURE);

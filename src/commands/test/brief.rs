@@ -75,7 +75,7 @@ pub fn run(
 
 /// Reports a test in which no seed has failed. What one seed has left untested, another may have tested.
 fn without_failure(loaded: &ValidScenario, found: &Exploration, from: u64) -> Report {
-    let seeds = counted(found.runs.len() as u64, "seed");
+    let seeds = counted(found.runs.count(), "seed");
     if !found.as_expected || found.stopped {
         let reasons = found.unexpected.iter().cloned().chain(found.undecided(&loaded.scenario));
         let reasons: String = reasons.map(|reason| format!("  {reason}\n")).collect();

@@ -288,7 +288,7 @@ fn run_seeds(
     } else {
         explore::text::verdicts(loaded, &result, false).to_string()
     };
-    let open = result.runs.iter().filter(|run| run.result.as_ref().is_ok_and(|run| !run.as_expected));
+    let open = result.runs.notable().filter(|run| run.result.as_ref().is_ok_and(|run| !run.as_expected));
     let undecided = open.filter(|_| !result.as_expected).min_by_key(|run| !run.is_unexpected());
     let seed = found
         .first()

@@ -3,11 +3,13 @@
 use std::path::Path;
 
 use anyhow::Context;
+use checks::metric::is_per_client;
 use reports::data::answer::Answer;
 use reports::data::comparison::{ComparedMetric, ComparedPolicy};
 use reports::data::courses::{Course, Courses};
+use reports::data::histogram::Histogram;
 use reports::data::stability::TriggerThreshold;
-use reports::data::{Distributions, Failure, MetricOverSeeds};
+use reports::data::{Distributions, Failure};
 use reports::pages::write_studies;
 use scenarios::campaigns::{Candidate, RunKey};
 use scenarios::catalog::main_metrics::MainMetrics;
@@ -26,6 +28,10 @@ use crate::commands::compare::phase_table;
 use crate::commands::limits::metastable::region_name;
 use crate::commands::sweep::points;
 
+/// A page lists the failures of the first runs, and draws the infection curves of the first.
+const FAILURES_MAX: usize = 100;
+const CURVES_MAX: usize = 10_000;
+
 /// Writes an exploration's charts and report to `dir`.
 pub fn write_exploration(
     loaded: &ValidScenario,
@@ -33,35 +39,31 @@ pub fn write_exploration(
     answer: &Answer,
     dir: &Path,
 ) -> Result<(), CliError> {
-    let finished: Vec<_> =
-        found.runs.iter().filter_map(|run| Some((run, run.result.as_ref().ok()?))).collect();
-    let metric = |name: &String| {
-        let values =
-            finished.iter().map(|(_, summary)| summary.metrics.get(name).copied().unwrap_or(f64::NAN));
-        MetricOverSeeds { name: name.clone(), values: values.collect() }
-    };
-    let mut failures = Vec::new();
-    for (index_of, (run, summary)) in finished.iter().enumerate() {
-        for check in summary.failed.iter().filter(|check| check.is_fail()) {
-            failures.push(Failure {
-                run: index_of,
-                check: check.name.clone(),
-                detail: check.detail.clone(),
+    let mut distributions = Distributions { scenario: found.scenario.clone(), ..Distributions::default() };
+    for (index, run) in found.runs.iter().enumerate() {
+        distributions.seeds.push(run.seed);
+        if run.is_failure() {
+            distributions.failed.push(index);
+        } else if run.is_unknown() {
+            distributions.undecided.push(index);
+        }
+        if distributions.failures.len() < FAILURES_MAX {
+            distributions.failures.extend(run.failures().into_iter().map(|(check, detail)| Failure {
+                seed: run.seed,
+                check: check.into(),
+                detail: detail.into(),
                 replay: found.replay_command(run.seed),
-            });
+            }));
+        }
+        if distributions.curves.len() < CURVES_MAX {
+            distributions.curves.extend(run.result.iter().filter_map(|summary| summary.curve.clone()));
         }
     }
     let main = MainMetrics::of(loaded);
-    let mut names: Vec<&String> = found.metrics.keys().collect();
+    let mut names: Vec<&String> = found.metrics.keys().filter(|name| !is_per_client(name)).collect();
     names.sort_by_key(|name| main.rank(name).unwrap_or(usize::MAX));
-    let distributions = Distributions {
-        scenario: found.scenario.clone(),
-        seeds: finished.iter().map(|(run, _)| run.seed).collect(),
-        failures,
-        undecided: (0..finished.len()).filter(|run| finished[*run].1.verdict == "unknown").collect(),
-        metrics: names.into_iter().map(metric).collect(),
-        curves: finished.iter().filter_map(|(_, summary)| summary.curve.clone()).collect(),
-    };
+    let histogram = |name: &String| Histogram::of(name, found.runs.column(name), &distributions.failed);
+    distributions.metrics = names.into_iter().filter_map(histogram).collect();
     write_studies::write_exploration(&distributions, answer, dir).context("cannot write the pictures")?;
     Ok(())
 }

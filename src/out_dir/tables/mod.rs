@@ -34,15 +34,14 @@ pub fn write_timeseries(dir: &Path, record: &Record) -> Option<PathBuf> {
 
 /// Writes the runs of an exploration.
 pub fn write_exploration(dir: &Path, result: &Exploration) {
-    let candidates = Candidates { labels: vec![result.scenario.clone()], settings: Vec::new() };
-    write_runs(dir, |out| runs::write(&candidates, &[], result.runs.iter(), out));
+    write_runs(dir, |out| runs::write_exploration(result, out));
 }
 
 /// Writes the runs of a comparison or a sweep. The metrics in `asked` come first.
 pub fn write_candidates(dir: &Path, candidates: &[Candidate], asked: &[String], table: &RunTable) {
     let labels = candidates.iter().map(|candidate| candidate.label.clone()).collect();
     let candidates = Candidates { labels, settings: varied::varied(candidates) };
-    write_runs(dir, |out| runs::write(&candidates, asked, runs::rows(table), out));
+    write_runs(dir, |out| runs::write_table(&candidates, asked, table, out));
 }
 
 /// Writes the runs of a search for metastable failures. `metric` decides whether a run recovered.
@@ -50,7 +49,7 @@ pub fn write_probes(dir: &Path, probes: &[Probe], metric: &str, table: &RunTable
     let overrides: Vec<&[String]> = probes.iter().map(|probe| probe.settings.as_slice()).collect();
     let labels = overrides.iter().map(|settings| settings.join(" ")).collect();
     let candidates = Candidates { labels, settings: varied::all(&overrides) };
-    write_runs(dir, |out| runs::write(&candidates, &[metric.to_string()], runs::rows(table), out));
+    write_runs(dir, |out| runs::write_table(&candidates, &[metric.to_string()], table, out));
 }
 
 /// Writes the runs behind an advice, judged by its requirements.
@@ -66,7 +65,7 @@ pub fn write_advice(dir: &Path, study: &Study, table: &RunTable) {
     let labels = study.plan.candidates.iter().map(|candidate| candidate.label.clone()).collect();
     let asked: Vec<String> = study.plan.metrics.iter().map(|metric| metric.name.clone()).collect();
     let judged = study.judged_runs(table);
-    write_runs(dir, |out| runs::write(&Candidates { labels, settings }, &asked, runs::rows(&judged), out));
+    write_runs(dir, |out| runs::write_table(&Candidates { labels, settings }, &asked, &judged, out));
 }
 
 /// Writes the runs of a hunt. Writes nothing for shards of an earlier release, which do not list their runs.

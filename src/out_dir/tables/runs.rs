@@ -1,12 +1,13 @@
 //! Formats `runs.csv`: one row per run, with its candidate's settings, its verdict and its metrics.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::io::{self, Write};
 
 use checks::tables::cell;
 use indexmap::IndexSet;
 use scenarios::campaigns::{MARK_PREFIX, RunKey, RunSummary, RunTable};
-use scenarios::explore::{PANIC, SeedRun};
+use scenarios::explore::{Exploration, PANIC, SeedRun};
 use scenarios::exports::{ColumnNames, snake_case};
 use studies::varied::Setting;
 
@@ -22,7 +23,7 @@ pub struct Candidates {
 }
 
 /// The cells of a run that are no metrics.
-pub struct RowHead<'a> {
+struct RowHead<'a> {
     key: RunKey,
     verdict: &'a str,
     failed_checks: String,
@@ -31,30 +32,41 @@ pub struct RowHead<'a> {
 }
 
 /// A run as a campaign stores it.
-pub trait Row {
+trait Row {
     fn head(&self) -> RowHead<'_>;
-    /// Calls `visit` with the name of each metric and mark that the run has.
-    fn visit_names(&self, visit: &mut dyn FnMut(&str));
     fn value(&self, metric: &str) -> Option<f64>;
 }
 
-/// Writes the table. The metrics in `asked` come first, then the others by name, then the marks.
-pub fn write(
+/// Writes the table of a study's runs.
+pub fn write_table(
     candidates: &Candidates,
     asked: &[String],
-    rows: impl Iterator<Item: Row> + Clone,
+    table: &RunTable,
     out: &mut dyn Write,
 ) -> io::Result<()> {
-    let mut found: BTreeSet<String> = BTreeSet::new();
-    for row in rows.clone() {
-        row.visit_names(&mut |name| {
-            if !found.contains(name) {
-                found.insert(name.to_string());
-            }
-        });
-    }
+    let names = table.iter().flat_map(|(_, summary, _)| summary.metrics.keys());
+    let mut found = BTreeSet::new();
+    found.extend(names);
+    let rows = table.iter().map(|(key, summary, failed)| TableRow { table, key, summary, failed });
+    write(candidates, asked, &found, rows, out)
+}
+
+pub fn write_exploration(result: &Exploration, out: &mut dyn Write) -> io::Result<()> {
+    let candidates = Candidates { labels: vec![result.scenario.clone()], settings: Vec::new() };
+    let marks = Vec::from_iter(result.marks.keys().map(|name| format!("{MARK_PREFIX}{name}")));
+    write(&candidates, &[], &result.runs.metric_names().chain(&marks).collect(), result.runs.iter(), out)
+}
+
+/// The metrics in `asked` come first, then the others of `found` by name, then the marks.
+fn write(
+    candidates: &Candidates,
+    asked: &[String],
+    found: &BTreeSet<&String>,
+    rows: impl Iterator<Item: Row>,
+    out: &mut dyn Write,
+) -> io::Result<()> {
     let (marks, others): (Vec<&String>, Vec<&String>) =
-        found.iter().partition(|name| name.starts_with(MARK_PREFIX));
+        found.iter().copied().partition(|name| name.starts_with(MARK_PREFIX));
     let metrics: IndexSet<&String> = asked.iter().chain(others).chain(marks).collect();
 
     let fixed = format!("{VERDICT_COLUMNS},as_expected");
@@ -111,10 +123,6 @@ struct TableRow<'a> {
     failed: &'a [String],
 }
 
-pub fn rows(table: &RunTable) -> impl Iterator<Item: Row> + Clone {
-    table.iter().map(|(key, summary, failed)| TableRow { table, key, summary, failed })
-}
-
 impl Row for TableRow<'_> {
     fn head(&self) -> RowHead<'_> {
         let TableRow { key, summary, failed, .. } = *self;
@@ -127,16 +135,12 @@ impl Row for TableRow<'_> {
         }
     }
 
-    fn visit_names(&self, visit: &mut dyn FnMut(&str)) {
-        self.summary.metrics.keys().for_each(|name| visit(name));
-    }
-
     fn value(&self, metric: &str) -> Option<f64> {
         self.summary.value(metric).or_else(|| self.table.value(self.key, metric))
     }
 }
 
-impl Row for &SeedRun {
+impl Row for Cow<'_, SeedRun> {
     fn head(&self) -> RowHead<'_> {
         let summary = self.result.as_ref().ok();
         let failed = summary.iter().flat_map(|summary| &summary.failed).filter(|check| check.is_fail());
@@ -147,12 +151,6 @@ impl Row for &SeedRun {
             fingerprint: summary.map(|summary| summary.fingerprint.to_string()).unwrap_or_default(),
             as_expected: summary.is_some_and(|summary| summary.as_expected),
         }
-    }
-
-    fn visit_names(&self, visit: &mut dyn FnMut(&str)) {
-        let Ok(summary) = &self.result else { return };
-        summary.metrics.keys().for_each(|name| visit(name));
-        summary.marks.keys().for_each(|name| visit(&format!("{MARK_PREFIX}{name}")));
     }
 
     fn value(&self, metric: &str) -> Option<f64> {

@@ -2,18 +2,17 @@
 //! runs marked.
 //!
 //! The heading gives the failure rate with its 95% binomial interval. Means are omitted because they hide the tails.
-//! Constant metrics and per-client metrics are skipped.
 
-use checks::metric::is_per_client;
 use checks::stats::proportion::Proportion;
 use sim_core::types::number::counted;
 
-use crate::data::{Distributions, MetricOverSeeds};
+use crate::data::Distributions;
+use crate::data::histogram::Histogram;
 use crate::draw::axis::Axis;
 use crate::draw::canvas::{Canvas, Paint, Rect};
 use crate::draw::chart::Chart;
 use crate::draw::heading::heading;
-use crate::draw::number::{short, unit_of, unit_suffix, whole};
+use crate::draw::number::{short, unit_suffix, whole};
 use crate::draw::sheets::Sheets;
 use crate::draw::style::{
     ALARM, BLUE, Color, GREEN, GRID, INK, LABEL, Layout, MARGIN, MUTED, PAPER, SMALL, VERMILLION,
@@ -40,19 +39,14 @@ pub fn sheets(input: &Distributions, layout: Layout) -> Vec<String> {
         verdicts(canvas, input, top)
     };
     let mut sheets = Sheets::new("distributions", layout, &head);
-    let shown: Vec<(&MetricOverSeeds, Vec<f64>)> = input
-        .metrics
-        .iter()
-        .map(|metric| (metric, finite(metric)))
-        .filter(|(metric, values)| varies(values) && !is_per_client(&metric.name))
-        .collect();
+    let shown = &input.metrics;
     let columns = if layout == Layout::Phone { 1 } else { COLUMNS };
     let width = (layout.width() - 2.0 * MARGIN - GAP * (columns - 1) as f64) / columns as f64;
     for row in shown[..shown.len().min(METRICS_MAX)].chunks(columns) {
         sheets.add(&|canvas, top| {
-            for (column, (metric, values)) in row.iter().enumerate() {
+            for (column, metric) in row.iter().enumerate() {
                 let x = MARGIN + column as f64 * (width + GAP);
-                panel(canvas, input, metric, values, Rect::new(x, top, width, PANEL_HEIGHT - 20.0));
+                panel(canvas, input, metric, Rect::new(x, top, width, PANEL_HEIGHT - 20.0));
             }
             top + PANEL_HEIGHT
         });
@@ -63,47 +57,26 @@ pub fn sheets(input: &Distributions, layout: Layout) -> Vec<String> {
     sheets.finish(&format!("Distributions over seeds of {scenario}"), &summary_line)
 }
 
-/// Returns true if the values are worth plotting: they differ, or there is exactly one.
-fn varies(sorted: &[f64]) -> bool {
-    sorted.first().is_some_and(|first| sorted.len() == 1 || sorted.last() != Some(first))
-}
-
-/// Returns the metric's finite values, sorted.
-fn finite(metric: &MetricOverSeeds) -> Vec<f64> {
-    let mut values: Vec<f64> = metric.values.iter().copied().filter(|value| value.is_finite()).collect();
-    values.sort_by(f64::total_cmp);
-    values
-}
-
-/// Returns the nearest-rank quantile of a sorted list.
-fn quantile(sorted: &[f64], share: f64) -> f64 {
-    checks::stats::summary::percentile(sorted, share).expect("a distribution has values")
-}
-
-/// Returns the indexes of the failed runs, sorted and deduplicated.
-fn failed(input: &Distributions) -> Vec<usize> {
-    let mut runs: Vec<usize> =
-        input.failures.iter().map(|failure| failure.run).filter(|run| *run < input.seeds.len()).collect();
-    runs.sort();
-    runs.dedup();
-    runs
-}
-
 /// Draws the bar of passed, undecided and failed runs. Returns the y coordinate below it.
 fn verdicts(canvas: &mut Canvas, input: &Distributions, top: f64) -> f64 {
     let runs = input.seeds.len();
     if runs == 0 {
         return top;
     }
-    let bad = failed(input);
+    let bad = &input.failed;
     let bar = Rect::new(MARGIN, top + 2.0, canvas.width() - 2.0 * MARGIN, 20.0);
     canvas.rect(bar, &Paint::solid(Color(0xbfe3d7)).outlined(GREEN, 1.0));
     // Draw each failure at its seed's position, so that clusters of failures are visible.
     let wide = (bar.w / runs as f64).max(2.0);
-    let undecided = input.undecided.iter().map(|run| (run, GRID));
-    for (run, color) in undecided.chain(bad.iter().map(|run| (run, VERMILLION))) {
-        let x = bar.x + bar.w * *run as f64 / runs as f64;
-        canvas.rect(Rect::new(x.min(bar.right() - wide), bar.y, wide, bar.h), &Paint::solid(color));
+    for (indexes, color) in [(&input.undecided, GRID), (bad, VERMILLION)] {
+        let mut last = f64::NEG_INFINITY;
+        for x in indexes.iter().map(|run| bar.x + bar.w * *run as f64 / runs as f64) {
+            // A nearer stripe would add nothing to the last one.
+            if x - last >= 1.0 {
+                canvas.rect(Rect::new(x.min(bar.right() - wide), bar.y, wide, bar.h), &Paint::solid(color));
+                last = x;
+            }
+        }
     }
     let first = input.seeds.first().copied().unwrap_or(0);
     let last = input.seeds.last().copied().unwrap_or(0);
@@ -124,27 +97,17 @@ fn verdicts(canvas: &mut Canvas, input: &Distributions, top: f64) -> f64 {
 }
 
 /// Draws one metric's histogram panel.
-fn panel(canvas: &mut Canvas, input: &Distributions, metric: &MetricOverSeeds, sorted: &[f64], rect: Rect) {
-    let greatest = sorted.last().copied().unwrap_or(0.0).abs().max(sorted[0].abs());
-    let (name, unit, size) = unit_of(&metric.name, greatest);
-    let values: Vec<f64> = sorted.iter().map(|value| value / size).collect();
-    let (median, low, high) = (quantile(&values, 0.5), quantile(&values, 0.025), quantile(&values, 0.975));
+fn panel(canvas: &mut Canvas, input: &Distributions, metric: &Histogram, rect: Rect) {
+    let Histogram { name, unit, runs, quantiles: (low, median, high), axis, bins, failed_bins, failed } =
+        metric.clone();
     let heading = if unit.is_empty() || unit == "/s" { name } else { format!("{name} ({unit})") };
     canvas.text(rect.x, rect.y + 14.0, &fit(&heading, LABEL.size, true, rect.w), &LABEL.bold());
     let unit = unit_suffix(unit);
     let mut summary = format!("median {}{unit}, 95% in {} – {}", short(median), short(low), short(high));
-    if values.len() < input.seeds.len() {
-        summary.push_str(&format!(", {} runs", whole(values.len() as u64)));
+    if runs < input.seeds.len() {
+        summary.push_str(&format!(", {} runs", whole(runs as u64)));
     }
     canvas.text(rect.x, rect.y + 33.0, &fit(&summary, SMALL.size, false, rect.w), &SMALL.color(MUTED));
-    let bad: Vec<f64> = failed(input)
-        .iter()
-        .filter_map(|run| metric.values.get(*run))
-        .filter(|value| value.is_finite())
-        .map(|value| value / size)
-        .collect();
-    let (axis, columns) = columns(&values);
-    let (bins, bad_bins) = (axis.bin(&values, columns), axis.bin(&bad, columns));
     let max_count = bins.iter().copied().max().unwrap_or(0);
     let plot = Rect::new(rect.x + 54.0, rect.y + 60.0, rect.w - 62.0, rect.h - 94.0);
     let mut y = Axis::from_zero(max_count as f64, 2, "runs");
@@ -155,19 +118,17 @@ fn panel(canvas: &mut Canvas, input: &Distributions, metric: &MetricOverSeeds, s
     }
     let chart = Chart { rect: plot, x: axis, y };
     chart.histogram(canvas, &bins, Paint::solid(Color(0xa9d2ef)));
-    chart.histogram(canvas, &bad_bins, Paint::solid(VERMILLION));
-    marks(canvas, &chart, (low, median, high), &bad);
+    chart.histogram(canvas, &failed_bins, Paint::solid(VERMILLION));
+    marks(canvas, &chart, (low, median, high), failed);
     chart.x_axis(canvas);
     chart.y_axis(canvas);
 }
 
 /// Draws the median, the 95% bracket above the histogram, and a triangle below it for each failed run.
-fn marks(canvas: &mut Canvas, chart: &Chart, (low, median, high): (f64, f64, f64), bad: &[f64]) {
+fn marks(canvas: &mut Canvas, chart: &Chart, (low, median, high): (f64, f64, f64), mut failed: Vec<f64>) {
     chart.vertical_rule(canvas, median, Paint::line(INK, 2.0).dashed("5 3"));
     let above = chart.strip(chart.rect.y - 8.0, 0.0, 1.0);
     above.x_error_bar(canvas, [low, median, high], 0.0, 8.0, Paint::solid(BLUE).outlined(BLUE, 2.4));
-    let mut failed = bad.to_vec();
-    failed.sort_by(f64::total_cmp);
     failed.dedup_by(|a, b| (*a - *b).abs() < 3.0 * chart.pixel_size().0);
     let below = chart.strip(chart.rect.bottom() + 5.0, 0.0, 1.0);
     for value in failed {
@@ -175,44 +136,14 @@ fn marks(canvas: &mut Canvas, chart: &Chart, (low, median, high): (f64, f64, f64
     }
 }
 
-/// Returns the x axis and bin count for sorted values: one bin per integer for a small integer range, otherwise 32.
-fn columns(values: &[f64]) -> (Axis, usize) {
-    let (min, greatest) = (values[0], values[values.len() - 1]);
-    let few = greatest - min <= 24.0 && min.abs() < 1e9;
-    if !few || values.iter().any(|value| value.fract() != 0.0) {
-        return (Axis::spanning(min, greatest, 4, ""), 32);
-    }
-    let mut axis = Axis::spanning(min - 0.5, greatest + 0.5, 5, "");
-    (axis.from, axis.to) = (min - 0.5, greatest + 0.5);
-    let step = ((greatest - min) / 5.0).ceil().max(1.0);
-    let many = ((greatest - min) / step) as usize;
-    let tick = |i: usize| min + step * i as f64;
-    axis.ticks = (0..=many).map(|i| (tick(i), crate::draw::number::fixed(tick(i), 0))).collect();
-    (axis, (greatest - min) as usize + 1)
-}
-
 fn subtitle(input: &Distributions) -> String {
     let runs = input.seeds.len();
     if runs == 0 {
         return "no runs".into();
     }
-    let bad = failed(input).len();
+    let bad = input.failed.len();
     let counts = format!("{} of {} failed", whole(bad as u64), counted(runs as u64, "run"));
     let interval = Proportion { hits: bad as u64, runs: runs as u64 }.bounds();
     let triangles = if bad == 0 { "" } else { " · triangles: failed runs" };
     format!("{counts} ({interval}, with 95% confidence) · dot: median · bracket: middle 95%{triangles}")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::quantile;
-
-    #[test]
-    fn quantiles_are_values_of_the_list() {
-        let values: Vec<f64> = (1..=100).map(f64::from).collect();
-        assert_eq!(quantile(&values, 0.5), 50.0);
-        assert_eq!(quantile(&values, 0.025), 3.0);
-        assert_eq!(quantile(&values, 0.975), 98.0);
-        assert_eq!(quantile(&[4.0], 0.975), 4.0);
-    }
 }
