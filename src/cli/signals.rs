@@ -3,14 +3,19 @@
 
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::sync::{Mutex, PoisonError};
+use std::thread::JoinHandle;
 use std::time::Duration;
+
+use scenarios::runner::interrupt::{SHARED_PULSE, interrupt_runs};
 
 use crate::cli::error::{CliError, cli_error};
 
 pub use scenarios::runner::panics::quietly;
 
 static STOP: AtomicBool = AtomicBool::new(false);
+static IS_SIGNALLED: AtomicBool = AtomicBool::new(false);
 static IS_INSTALLED: AtomicBool = AtomicBool::new(false);
 /// What to say if a signal ends the process, while it may.
 static WAITING: Mutex<Option<String>> = Mutex::new(None);
@@ -42,6 +47,40 @@ pub fn is_stopped() -> bool {
     STOP.load(Ordering::Relaxed)
 }
 
+fn stop() {
+    STOP.store(true, Ordering::SeqCst);
+    interrupt_runs();
+}
+
+/// Stops the runs after a time, as a signal does. Once it is dropped, the command can make runs again.
+pub struct Deadline(Option<(Sender<()>, JoinHandle<()>)>);
+
+impl Deadline {
+    /// Has no effect if no thread can start.
+    pub fn after(time: Duration) -> Deadline {
+        let (sender, receiver) = mpsc::channel();
+        let wait = move || {
+            if receiver.recv_timeout(time) == Err(RecvTimeoutError::Timeout) {
+                stop();
+            }
+        };
+        Deadline(std::thread::Builder::new().spawn(wait).ok().map(|thread| (sender, thread)))
+    }
+}
+
+impl Drop for Deadline {
+    fn drop(&mut self) {
+        let Some((sender, thread)) = self.0.take() else { return };
+        drop(sender);
+        let _ = thread.join();
+        STOP.store(false, Ordering::SeqCst);
+        SHARED_PULSE.resume();
+        if IS_SIGNALLED.load(Ordering::SeqCst) {
+            stop();
+        }
+    }
+}
+
 fn exit_after_grace() {
     std::thread::sleep(GRACE);
     loop {
@@ -64,11 +103,11 @@ pub fn on_ctrl_c_with(what: &'static str) -> Result<&'static AtomicBool, CliErro
         return Ok(&STOP);
     }
     ctrlc::set_handler(move || {
-        if STOP.swap(true, Ordering::Relaxed) {
+        if IS_SIGNALLED.swap(true, Ordering::SeqCst) {
             std::process::exit(130);
         }
+        stop();
         say!("squall: {what}; press Ctrl-C again to stop now");
-        scenarios::runner::interrupt::interrupt_runs();
         // Without this thread, the second signal still works.
         let _ = std::thread::Builder::new().spawn(exit_after_grace);
     })

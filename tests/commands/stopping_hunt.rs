@@ -27,6 +27,23 @@ fn a_hunt_without_runs_says_why() {
     assert_eq!(json(&hunt(&dir, "--max-time 1h --runs 1 --json"))["stopped"], false);
 }
 
+/// The first round of either search takes many times the limit.
+#[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
+fn a_hunt_that_the_time_limit_ends_in_its_first_round_has_no_verdict() {
+    for search in
+        ["raft/healthy --set run.duration=30s", "raft/healthy --set run.duration=500ms --exhaustive 1"]
+    {
+        let command = format!("hunt {search} --keep-settings --jobs 1 --max-time 500ms --json");
+        let found = json(&squall(&Vec::from_iter(command.split(' '))));
+        assert_eq!(
+            (found["stopped"].as_bool(), found["verdict"].as_str()),
+            (Some(true), Some("unknown")),
+            "{search}"
+        );
+    }
+}
+
 #[test]
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn added_faults_are_no_changed_settings() {

@@ -97,16 +97,18 @@ pub fn search(
                 .map(|line| parent.iter().cloned().chain([line]).collect::<Vec<_>>())
                 .collect();
             for children in children.chunks(BATCH_SIZE) {
+                let goes_on = || !stop.load(Ordering::Relaxed);
                 let run = |lines: &Vec<Perturbation>| {
-                    (!stop.load(Ordering::Relaxed)).then(|| trial(lines).run().map(without_bulk))
+                    goes_on().then(|| trial(lines).run().map(without_bulk)).filter(|_| goes_on())
                 };
-                let results = par_map(children, run);
-                if stop.load(Ordering::Relaxed) {
+                for (lines, result) in children.iter().zip(par_map(children, run)) {
+                    if let Some(result) = result {
+                        search.found.record_run(loaded, &trial(lines), result.as_ref());
+                    }
+                }
+                if !goes_on() {
                     search.orders = seen.len();
                     return Ok(search);
-                }
-                for (lines, result) in children.iter().zip(results.iter().flatten()) {
-                    search.found.record_run(loaded, &trial(lines), result.as_ref());
                 }
             }
             if depth < lines {

@@ -207,9 +207,9 @@ pub fn hunt(
             goes_on().then(|| hunter.run(task, hunter.trial(task))).filter(|_| goes_on())
         });
         let is_whole = runs.iter().all(Option::is_some);
-        let runs: Vec<Finished> = runs.into_iter().map_while(|run| run).collect();
+        let runs: Vec<Finished> = runs.into_iter().flatten().collect();
         // Only whole rounds can be repeated, so a part of one counts only if it has news.
-        if is_whole || hunter.found.runs == 0 || runs.iter().any(|run| run.has_new_failure(&hunter.found)) {
+        if is_whole || runs.iter().any(|run| run.has_new_failure(&hunter.found)) {
             runs.into_iter().for_each(|run| hunter.add(run));
         }
         hunter.end_round();

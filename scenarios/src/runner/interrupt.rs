@@ -1,4 +1,4 @@
-//! Runs that Ctrl-C ends at once. A search drops their results.
+//! Runs that Ctrl-C or a time limit ends at once. A search drops their results.
 
 use std::sync::{Arc, LazyLock};
 

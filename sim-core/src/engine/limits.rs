@@ -91,6 +91,11 @@ impl ProgressHandle {
         self.stop.store(true, Ordering::Relaxed);
     }
 
+    /// Takes back [`ProgressHandle::stop`], for later runs with this handle.
+    pub fn resume(&self) {
+        self.stop.store(false, Ordering::Relaxed);
+    }
+
     /// Returns whether [`ProgressHandle::stop`] was called.
     #[must_use]
     pub fn is_stopped(&self) -> bool {

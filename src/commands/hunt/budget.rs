@@ -6,6 +6,7 @@ use bugs::hunt::{Hunt, ROUND};
 use sim_core::types::number::{counted, short};
 
 use super::HuntArgs;
+use crate::cli::signals::Deadline;
 use crate::terminal::progress_format::{REFRESH_INTERVAL, Update, is_json, now};
 
 /// The first round of a model has its largest runs, so an estimate waits this long.
@@ -17,6 +18,8 @@ pub struct Budget {
     runs: Option<u64>,
     longest: Option<Duration>,
     started: Instant,
+    /// Ends a round in progress. It is set after the first run, on which all others build.
+    deadline: Option<Deadline>,
     /// Time of the latest progress update.
     shown: Option<Instant>,
     /// Whether the user has set no limit, and has yet to learn how long the hunt takes.
@@ -32,6 +35,7 @@ impl Budget {
             runs,
             longest: args.time.map(Duration::from),
             started: now(),
+            deadline: None,
             shown: None,
             owes_estimate: args.runs.is_none() && args.time.is_none(),
             first_round: None,
@@ -51,7 +55,16 @@ impl Budget {
             self.report(found);
         }
         self.estimate(found);
+        if let Some(longest) = self.longest.filter(|_| !is_spent) {
+            let left = longest.saturating_sub(self.started.elapsed());
+            self.deadline.get_or_insert_with(|| Deadline::after(left));
+        }
         !is_spent
+    }
+
+    /// Keeps the time limit from stopping runs until the next round, so that a failure can be confirmed.
+    pub fn pause(&mut self) {
+        self.deadline = None;
     }
 
     /// Says once how long a slow hunt without limits takes.

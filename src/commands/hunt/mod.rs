@@ -58,7 +58,7 @@ pub struct HuntArgs {
     /// [default: 10000]
     #[arg(long, alias = "seeds", value_name = "N", value_parser = runs)]
     pub runs: Option<u64>,
-    /// Stop after this much wall-clock time, as in 60s, at the end of a round
+    /// Stop after this much wall-clock time, as in 60s
     #[arg(long = "max-time", value_name = "TIME")]
     pub time: Option<SimDuration>,
     /// First seed; the same seed and number of runs give the same result [default: the capsule's seed, else 1]
@@ -165,6 +165,7 @@ pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
     let is_enough = |found: &Hunt| args.first && found.bugs.len() + failing.len() > 0;
     let mut keep_going = |found: &Hunt| {
         if found.bugs.len() > findings.confirmed.len() {
+            budget.pause();
             findings.update(&found.bugs);
         }
         budget.allows_more(found) && findings.nondeterminism.is_none() && !is_enough(found)
@@ -178,6 +179,7 @@ pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
             (found, SearchScope::Near { changes, orders, is_complete, never_restarted })
         }
     };
+    budget.pause();
     findings.update(&found.bugs);
     drop(waiting);
     if let Some(code) = findings.nondeterminism {
@@ -337,6 +339,7 @@ fn shard(
         let _waiting = signals::waiting();
         let mut budget = Budget::start(args, Some(seeds.end - seeds.start));
         let found = hunt(loaded, options, stop, &mut |found| budget.allows_more(found)).map_err(cli_error)?;
+        budget.pause();
         if stop.load(Ordering::Relaxed) {
             say!("squall: stopped early; the same command repeats this shard");
             return Ok(ExitCode::FAILURE);

@@ -85,8 +85,10 @@ impl Report<'_> {
     /// Returns the verdict of the new runs and the saved ones together.
     pub fn verdict(&self) -> &'static str {
         let of_new_runs = self.found.verdict(&self.loaded.scenario);
-        let is_cut =
-            matches!(self.stopped, Some(Stop::Signal)) || self.found.runs == 0 && self.stopped.is_some();
+        // An exhaustive search meets its second order of events after all runs with one change.
+        let has_barely_begun =
+            self.found.runs == 0 || matches!(self.extent, SearchScope::Near { orders: ..=1, .. });
+        let is_cut = matches!(self.stopped, Some(Stop::Signal)) || has_barely_begun && self.stopped.is_some();
         if of_new_runs == "fail" || !self.kept.failing.is_empty() {
             "fail"
         } else if is_cut || !self.kept.undecided.is_empty() || self.kept.stale().next().is_some() {

@@ -150,11 +150,15 @@ fn hunt_all(
             let name = &names[number % names.len()];
             let seed = seed.wrapping_add(number as u64 * SEEDS_PER_HUNT).to_string();
             let (out, runs) = (format!("target/soak/{seed}"), SEEDS_PER_HUNT.to_string());
-            let mut words = vec!["--seed", &seed, "--runs", &runs, "--max-time", &turn];
-            words.extend(["--jobs", "1", "--out", &out]);
+            let mut words = vec!["--seed", &seed, "--jobs", "1", "--out", &out];
             let lifts = limits.iter().filter(|limit| limit.scenario == name);
             words.extend(lifts.flat_map(|limit| limit.lifted_by.split(' ')).flat_map(|set| ["--set", set]));
-            let found = hunt(squall, name, &words)?;
+            let hunt_with = |limit: &[&str]| hunt(squall, name, &[&words, limit].concat());
+            let mut found = hunt_with(&["--runs", &runs, "--max-time", &turn])?;
+            // Even a slow scenario gets one round.
+            if found["runs"] == 0 {
+                found = hunt_with(&["--runs", "1"])?;
+            }
             totals.lock().expect("no hunt panics").entry(name.clone()).or_default().add(name, &found);
             if failures(&found).next().is_none() {
                 std::fs::remove_dir_all(root().join(out))?;
