@@ -14,8 +14,11 @@ impl Synonyms {
     /// Returns the words for which a name may stand, in one model or another. Ignores case, separators and a plural.
     pub(crate) fn meanings_of(&self, typed: &str) -> impl Iterator<Item = &'static str> + use<> {
         let typed = letters(typed);
-        let is_meant =
-            move |name: &str| letters(name) == typed || typed.strip_suffix('s') == Some(&letters(name));
+        let is_meant = move |name: &str| {
+            let singular = typed.strip_suffix('s');
+            each_letter(name).eq(typed.chars())
+                || singular.is_some_and(|typed| each_letter(name).eq(typed.chars()))
+        };
         self.0.iter().filter(move |(name, _)| is_meant(name)).flat_map(|(_, meanings)| meanings.split(' '))
     }
 }
@@ -23,5 +26,9 @@ impl Synonyms {
 /// Returns a name in lower case, without the separators between its words.
 #[must_use]
 pub fn letters(name: &str) -> String {
-    name.to_lowercase().replace([' ', '-', '_', '.'], "")
+    each_letter(name).collect()
+}
+
+fn each_letter(name: &str) -> impl Iterator<Item = char> {
+    name.chars().filter(|letter| ![' ', '-', '_', '.'].contains(letter)).flat_map(char::to_lowercase)
 }

@@ -232,19 +232,26 @@ impl Service {
 
     /// Calls `visit` with each step of the graph, at any depth and in any version, and with the name of its service.
     pub(in crate::services) fn for_each_step(&self, visit: &mut dyn FnMut(&str, &Step)) {
-        fn walk(service: &str, steps: &[Step], visit: &mut dyn FnMut(&str, &Step)) {
+        for (name, spec) in &self.services {
+            spec.for_each_step(&mut |step| visit(name, step));
+        }
+    }
+}
+
+impl ServiceSpec {
+    /// Calls `visit` with each step of this service, at any depth and in any version.
+    pub(in crate::services) fn for_each_step(&self, visit: &mut dyn FnMut(&Step)) {
+        fn walk(steps: &[Step], visit: &mut dyn FnMut(&Step)) {
             for step in steps {
-                visit(service, step);
-                step.nested().into_iter().for_each(|(_, inner)| walk(service, inner, visit));
+                visit(step);
+                step.nested().into_iter().for_each(|(_, inner)| walk(inner, visit));
             }
         }
-        for (name, spec) in &self.services {
-            let next = spec.rollout_version();
-            let next = next.iter().flat_map(|(steps, routes)| routes.values().chain([steps]));
-            let jobs = spec.jobs.values().map(|job| &job.steps);
-            let all = std::iter::once(&spec.steps).chain(spec.routes.values()).chain(jobs).chain(next);
-            all.for_each(|steps| walk(name, steps, visit));
-        }
+        let next = self.rollout_version();
+        let next = next.iter().flat_map(|(steps, routes)| routes.values().chain([steps]));
+        let jobs = self.jobs.values().map(|job| &job.steps);
+        let all = std::iter::once(&self.steps).chain(self.routes.values()).chain(jobs).chain(next);
+        all.for_each(|steps| walk(steps, visit));
     }
 }
 

@@ -21,12 +21,12 @@ impl Service {
         for (name, spec) in self.services.iter().filter(|(_, spec)| !spec.connections.is_empty()) {
             let of_jobs = spec.jobs.values().flat_map(|job| job.outbox.iter().chain(&job.lease));
             let mut callees: Vec<String> = of_jobs.map(|call| call.to.clone()).collect();
-            self.for_each_step(&mut |service, step| {
+            spec.for_each_step(&mut |step| {
                 let calls = match step {
                     Step::Outbox(call) | Step::Lease { lock: call, .. } => std::slice::from_ref(call),
                     _ => step.edges(),
                 };
-                callees.extend(calls.iter().filter(|_| service == name).map(|call| call.to.clone()));
+                callees.extend(calls.iter().map(|call| call.to.clone()));
             });
             self.check_callees(&format!("services[\"{name}\"]"), &spec.connections, &callees)?;
         }
@@ -42,12 +42,15 @@ impl Service {
 
     /// Checks that some caller keeps connections to the part `name`, if a `field` that concerns only those `is_set`.
     fn check_has_kept(&self, map: &str, name: &str, field: &str, is_set: bool) -> Result<(), ConfigError> {
+        if !is_set {
+            return Ok(());
+        }
         let mut proxies =
             self.proxies.values().chain(self.services.values().filter_map(|spec| spec.proxy.as_deref()));
         let is_kept = self.users.connections.contains_key(name)
             || self.services.values().any(|spec| spec.connections.contains_key(name))
             || proxies.any(|proxy| matches!(proxy, Proxy::PgBouncer(bouncer) if bouncer.upstream == name));
-        if is_kept || !is_set {
+        if is_kept {
             return Ok(());
         }
         let example = format!("`connections: {{\"{name}\": Pool(lifetime: \"0s\")}}`");

@@ -18,13 +18,9 @@ impl Service {
     pub(in crate::services) fn check_size(&self, path: &str, name: &str) -> Result<(), ConfigError> {
         let spec = &self.services[name];
         let mut size = 16 * spec.jobs.len() + 2 * spec.routes.len();
-        self.for_each_step(&mut |service, step| {
-            if service == name {
-                size += 1
-                    + usize::from(spec.cpu_share.is_some())
-                    + 3 * step.edges().len()
-                    + 8 * step.nested().len();
-            }
+        spec.for_each_step(&mut |step| {
+            size +=
+                1 + usize::from(spec.cpu_share.is_some()) + 3 * step.edges().len() + 8 * step.nested().len();
         });
         if size > 60_000 {
             refuse(path, "too many steps; use `Repeat`, or split the service")
