@@ -33,10 +33,11 @@ pub fn plot(curve: &Curve) -> String {
         let key = keys.get(index).filter(|_| keys.len() > 1).map_or("", String::as_str);
         lines.push(format!("{label:>margin$} {edge} {}   {key}", String::from_iter(row)));
     }
+    let column = columns(curve);
     let mut axis = ['─'; COLUMNS];
     let mut labels = String::new();
     for level in curve.ticks(|label| (label.chars().count() + 3) as f64 / COLUMNS as f64) {
-        let column = column(curve, level.x);
+        let column = column(level.x);
         axis[column] = '┬';
         let start = (margin + 3 + column).saturating_sub(level.text.chars().count() / 2);
         labels += &" ".repeat(start.saturating_sub(labels.chars().count()).max(1));
@@ -48,19 +49,21 @@ pub fn plot(curve: &Curve) -> String {
     lines.iter().map(|line| format!("{}\n", line.trim_end())).collect()
 }
 
-fn column(curve: &Curve, x: f64) -> usize {
-    (curve.position(x) * (COLUMNS - 1) as f64).round() as usize
+/// Returns a function that finds the column of a value.
+fn columns(curve: &Curve) -> impl Fn(f64) -> usize {
+    let position = curve.positions();
+    move |x| (position(x) * (COLUMNS - 1) as f64).round() as usize
 }
 
 /// Returns the rows from the bottom up: dotted lines, the intervals of a single line, and the points.
 fn cells(curve: &Curve) -> [[char; COLUMNS]; ROWS] {
-    let extent = curve.extent();
+    let (extent, column) = (curve.extent(), columns(curve));
     let row = |position: f64| (position * (ROWS - 1) as f64).round() as usize;
     let mut cells = [[' '; COLUMNS]; ROWS];
     for pair in
         curve.lines.iter().flat_map(|line| line.points.windows(2)).filter(|_| curve.spacing != Spacing::Names)
     {
-        let [from, to] = [0, 1].map(|end| column(curve, pair[end].level.x));
+        let [from, to] = [0, 1].map(|end| column(pair[end].level.x));
         let [start, end] = [0, 1].map(|end| extent.position(pair[end].estimate.mean()));
         for step in (0..to - from).step_by(2) {
             cells[row(start + (end - start) * step as f64 / (to - from) as f64)][from + step] = '·';
@@ -70,12 +73,12 @@ fn cells(curve: &Curve) -> [[char; COLUMNS]; ROWS] {
         let Some(ends) = point.estimate.interval() else { continue };
         let [low, high] = ends.map(|end| row(extent.position(end)));
         for row in &mut cells[low..=high] {
-            row[column(curve, point.level.x)] = '│';
+            row[column(point.level.x)] = '│';
         }
     }
     for (line, marker) in curve.lines.iter().zip(MARKERS) {
         for point in &line.points {
-            let cell = &mut cells[row(extent.position(point.estimate.mean()))][column(curve, point.level.x)];
+            let cell = &mut cells[row(extent.position(point.estimate.mean()))][column(point.level.x)];
             *cell = if [' ', '·', '│', marker].contains(cell) { marker } else { OVERLAP };
         }
     }

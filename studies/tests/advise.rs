@@ -61,7 +61,7 @@ fn answered(study: &Study, figures: &[(&str, f64, f64, f64)]) -> Advice {
         });
         for seed in study.plan.seeds.clone() {
             let verdict = if row.is_some() { "pass" } else { "fail" }.to_string();
-            let (fingerprint, metrics) = (String::new(), metrics.clone().into_iter().collect());
+            let (fingerprint, metrics) = (String::new(), BTreeMap::from_iter(metrics.clone()).into());
             let world =
                 RunSummary { fingerprint, verdict, as_expected: true, metrics, ..RunSummary::default() };
             worlds.add(vec![(RunKey { seed, candidate }, world)]);
@@ -215,7 +215,7 @@ fn latency_excludes_the_failover_and_the_second_reading_can_reject_a_choice() {
         [("audit_outage_ms", 31e3), ("audit_lost_writes", 1.0), ("audit_consistency", 1.0)]
     {
         let (mut world, mut worlds) = (worlds.get(key).expect("a run").clone(), worlds.clone());
-        assert!(world.metrics.insert(reading.into(), value).is_some(), "{reading}");
+        world.metrics.edit(|metrics| assert!(metrics.insert(reading.into(), value).is_some(), "{reading}"));
         worlds.add(vec![(key, world)]);
         assert_ne!(study.judge(&worlds, false).choice, advice.choice, "{reading}");
         assert!(study.verification(key.candidate, &worlds).is_some_and(|found| !found.holds));

@@ -111,13 +111,20 @@ impl Aspect {
     /// Returns the name of the metric.
     #[must_use]
     pub fn metric(self, entry_point: Option<&str>) -> String {
+        let stem = self.stem();
         match (self, entry_point) {
-            (Aspect::Replies, None) => "availability".into(),
-            (Aspect::Replies, Some(name)) => format!("availability_of_{name}"),
-            (Aspect::FullReplies, None) => "full_availability".into(),
-            (Aspect::FullReplies, Some(name)) => format!("full_availability_of_{name}"),
-            (Aspect::Wait(percentile), None) => format!("wait_ms_p{}", percentile.rank()),
-            (Aspect::Wait(percentile), Some(name)) => format!("wait_of_{name}_p{}", percentile.rank()),
+            (Aspect::Wait(percentile), None) => format!("{stem}_ms_p{}", percentile.rank()),
+            (Aspect::Wait(percentile), Some(name)) => format!("{stem}_of_{name}_p{}", percentile.rank()),
+            (_, None) => stem.into(),
+            (_, Some(name)) => format!("{stem}_of_{name}"),
+        }
+    }
+
+    fn stem(self) -> &'static str {
+        match self {
+            Aspect::Replies => "availability",
+            Aspect::FullReplies => "full_availability",
+            Aspect::Wait(_) => "wait",
         }
     }
 }
@@ -165,9 +172,17 @@ impl Served {
             .map_or(0.0, |index| self.waits_ms[index])
     }
 
-    /// Returns the name and the value of each metric.
-    pub fn metrics(&self) -> impl Iterator<Item = (String, f64)> {
-        Aspect::all().map(|aspect| (aspect.metric(self.entry_point.as_deref()), self.get(aspect)))
+    pub fn metric_names(&self) -> impl Iterator<Item = String> {
+        Aspect::all().map(|aspect| aspect.metric(self.entry_point.as_deref()))
+    }
+
+    /// Returns the value of a metric, if that is one of this service's.
+    #[must_use]
+    pub fn value(&self, metric: &str) -> Option<f64> {
+        let is_named = |aspect: &Aspect| {
+            metric.starts_with(aspect.stem()) && aspect.metric(self.entry_point.as_deref()) == metric
+        };
+        Aspect::all().find(is_named).map(|aspect| self.get(aspect))
     }
 }
 

@@ -1,5 +1,7 @@
 //! A metric over the values of a setting, with the scales that its chart and its plot in a terminal share.
 
+use std::collections::BTreeSet;
+
 use checks::metric::is_share;
 
 use crate::data::estimate::{Estimate, MetricUnit};
@@ -116,7 +118,8 @@ impl Curve {
 
     /// Returns the values of the setting at which no run has the metric.
     pub fn empty_levels(&self) -> impl Iterator<Item = &Level> {
-        self.levels.iter().filter(|level| self.points().all(|point| point.level != **level))
+        let filled = BTreeSet::from_iter(self.points().map(|point| &point.level.text));
+        self.levels.iter().filter(move |level| !filled.contains(&level.text))
     }
 
     #[must_use]
@@ -127,18 +130,17 @@ impl Curve {
         )
     }
 
-    /// Returns the place of `x` between the first level (0) and the last (1).
-    #[must_use]
-    pub fn position(&self, x: f64) -> f64 {
+    /// Returns a function that places a value between the first level (0) and the last (1).
+    pub fn positions(&self) -> impl Fn(f64) -> f64 + Copy + use<> {
         let is_log = self.spacing == Spacing::Log;
-        let scale = |x: f64| if is_log { libm::log10(x) } else { x };
+        let scale = move |x: f64| if is_log { libm::log10(x) } else { x };
         let scaled = || self.levels.iter().map(|level| scale(level.x)).filter(|x| x.is_finite());
         let mut from = scaled().fold(f64::INFINITY, f64::min);
         let to = scaled().fold(f64::NEG_INFINITY, f64::max);
         if scaled().count() < self.levels.len() {
             from -= (to - from) / 4.0;
         }
-        if to > from { (scale(x).max(from) - from) / (to - from) } else { 0.5 }
+        move |x| if to > from { (scale(x).max(from) - from) / (to - from) } else { 0.5 }
     }
 
     /// Returns the title of the horizontal axis.
@@ -155,10 +157,11 @@ impl Curve {
     /// Returns the levels to label, by ascending `x`. `width` is a label's width as a fraction of the axis.
     pub fn ticks(&self, width: impl Fn(&str) -> f64) -> Vec<&Level> {
         let mut ticks: Vec<&Level> = Vec::new();
-        let ends = self.levels.iter().filter(|level| [0.0, 1.0].contains(&self.position(level.x)));
+        let position = self.positions();
+        let ends = self.levels.iter().filter(|level| [0.0, 1.0].contains(&position(level.x)));
         for level in ends.chain(&self.levels) {
             let is_clear = |other: &&Level| {
-                (self.position(other.x) - self.position(level.x)).abs()
+                (position(other.x) - position(level.x)).abs()
                     >= f64::midpoint(width(&other.text), width(&level.text))
             };
             if ticks.iter().all(is_clear) {

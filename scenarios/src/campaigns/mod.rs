@@ -14,6 +14,7 @@ pub mod folder;
 pub mod log;
 pub mod log_format;
 pub mod manifest;
+pub mod metric_values;
 #[cfg_attr(not(feature = "programs"), path = "no_premises.rs")]
 pub mod premises;
 pub mod property_tally;

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Summarize;
 use super::caveat_tally::CaveatTally;
+use super::metric_values::MetricValues;
 use crate::format::check_name;
 use crate::format::limits::CHECK;
 use crate::runner::Outcome;
@@ -37,7 +38,7 @@ pub struct RunSummary {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub untested: Vec<String>,
     /// The run's metrics. All values are finite.
-    pub metrics: BTreeMap<String, f64>,
+    pub metrics: MetricValues,
     /// The panic message, if the run panicked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub panic: Option<String>,
@@ -99,7 +100,7 @@ impl RunSummary {
             return self.fails(checks).map(f64::from);
         }
         let none = (metric.starts_with(MARK_PREFIX) && !self.metrics.is_empty()).then_some(0.0);
-        let stored = value_of(metric, |name| self.metrics.get(name).copied());
+        let stored = value_of(metric, |name| self.metrics.get(name));
         stored.or(none).or_else(|| served_value(&self.served, metric))
     }
 
@@ -177,7 +178,7 @@ pub fn value_of(metric: &str, stored: impl Fn(&str) -> Option<f64>) -> Option<f6
 
 /// Returns a metric that only studies measure.
 pub fn served_value(served: &[Served], metric: &str) -> Option<f64> {
-    served.iter().flat_map(Served::metrics).find(|(name, _)| name == metric).map(|(_, value)| value)
+    served.iter().find_map(|served| served.value(metric))
 }
 
 /// Returns the names of the metrics that have no upper bound.
@@ -214,7 +215,7 @@ impl Summarize for RunSummary {
             verdict,
             as_expected: outcome.as_expected,
             untested: outcome.untested.clone(),
-            metrics: metrics.chain(marks).collect(),
+            metrics: BTreeMap::from_iter(metrics.chain(marks)).into(),
             panic: None,
             limit,
             failed_checks,

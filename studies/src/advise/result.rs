@@ -108,9 +108,11 @@ impl Study {
                 summary.as_expected = failed_checks.is_empty();
                 summary.verdict = if summary.as_expected { "pass" } else { "fail" }.into();
             }
-            if let Some(cost) = summary.metrics.remove(cost::NAME) {
-                summary.metrics.insert("cost_per_hour".into(), cost / judge.hours(key.candidate));
-            }
+            summary.metrics.edit(|metrics| {
+                if let Some(cost) = metrics.remove(cost::NAME) {
+                    metrics.insert("cost_per_hour".into(), cost / judge.hours(key.candidate));
+                }
+            });
             (key, RunSummary { failed_checks, ..summary })
         };
         let mut runs = RunTable::default();

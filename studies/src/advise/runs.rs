@@ -94,12 +94,11 @@ impl Runner<'_, '_> {
         for (key, mut reading) in readings {
             let Some(mut summary) = worlds.get(key).cloned() else { continue };
             self.extend_outage(candidate, &mut reading, audited::OUTAGE);
-            summary.metrics.extend(
-                reading
-                    .metrics
-                    .into_iter()
-                    .filter(|(name, _)| audited::OF_FINAL_READS.contains(&name.as_ref())),
-            );
+            let of_reads =
+                reading.metrics.iter().filter(|(name, _)| audited::OF_FINAL_READS.contains(&name.as_str()));
+            summary
+                .metrics
+                .edit(|metrics| metrics.extend(of_reads.map(|(name, value)| (name.clone(), value))));
             (summary.panic, summary.limit) =
                 (summary.panic.take().or(reading.panic), summary.limit.take().or(reading.limit));
             worlds.add(vec![(key, summary)]);
@@ -114,7 +113,7 @@ impl Runner<'_, '_> {
     fn extend_outage(&self, candidate: usize, summary: &mut RunSummary, metric: &str) {
         if let Some(ms) = summary.value(metric) {
             let real = self.design(candidate).real_outage(SimDuration::from_secs_f64(ms / 1e3));
-            summary.metrics.insert(metric.into(), real.as_ms_f64());
+            summary.metrics.edit(|metrics| metrics.extend([(metric.into(), real.as_ms_f64())]));
         }
     }
 
@@ -131,12 +130,14 @@ impl Runner<'_, '_> {
             hours(self.study.plan.candidates[candidate].loaded.scenario.run.schedule().end_at);
         let cost = self.cost_per_hour(load_test, load).map(|cost| cost * failure_hours);
         let values = names.chain(audited).map(|(name, in_load_test)| (name, load.value(in_load_test)));
-        for (name, value) in values.chain([(cost::NAME, cost)]) {
-            match value {
-                Some(value) => summary.metrics.insert(name.into(), value),
-                None => summary.metrics.remove(name),
-            };
-        }
+        summary.metrics.edit(|metrics| {
+            for (name, value) in values.chain([(cost::NAME, cost)]) {
+                match value {
+                    Some(value) => metrics.insert(name.into(), value),
+                    None => metrics.remove(name),
+                };
+            }
+        });
         RunSummary {
             panic: summary.panic.or(load.panic.clone()),
             limit: summary.limit.or(load.limit.clone()),

@@ -103,7 +103,7 @@ impl Trial {
             for candidate in 0..self.candidates {
                 let gain = if candidate == 0 { 0.0 } else { self.gain };
                 let value = |m: usize| (m.to_string(), shared[m] + self.shape.noise(candidate, rng) + gain);
-                let metrics: BTreeMap<String, f64> = (0..self.metrics).map(value).collect();
+                let metrics = BTreeMap::from_iter((0..self.metrics).map(value)).into();
                 let (fingerprint, verdict) = (String::new(), "pass".into());
                 let world =
                     RunSummary { fingerprint, verdict, as_expected: true, metrics, ..RunSummary::default() };

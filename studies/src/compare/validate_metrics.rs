@@ -1,6 +1,6 @@
 //! Checks that the requested metrics exist, so that a misspelled name fails before the campaign starts.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -59,14 +59,13 @@ pub(crate) fn check_metrics(
         if world.as_ref().is_ok_and(|world| world.limit.is_some()) {
             return Ok(());
         }
-        available
-            .extend(world.iter().flat_map(|run| &run.served).flat_map(Served::metrics).map(|(name, _)| name));
-        let run_metrics = world.map_or_else(|_| BTreeMap::new(), |world| world.metrics);
+        available.extend(world.iter().flat_map(|run| &run.served).flat_map(Served::metric_names));
+        let run_metrics = world.map(|world| world.metrics).unwrap_or_default();
         let rates = run_metrics
             .keys()
             .filter_map(|name| Some(format!("{ERROR_RATE}{}", name.strip_prefix(AVAILABILITY)?)));
         available.extend(rates.collect::<Vec<_>>());
-        available.extend(run_metrics.into_keys());
+        available.extend(run_metrics.keys().cloned());
         if missing(&available).is_none() {
             return Ok(());
         }

@@ -43,10 +43,10 @@ impl<'a> Layout<'a> {
         settings
             .sort_by_cached_key(|setting| paths.iter().rposition(|path| *path == standard(&setting.path)));
         let common = || settings.iter().filter(|setting| setting.values.iter().all(Option::is_some));
-        let axis = common().find(|setting| numbers(setting).is_some()).or(common().next())?;
+        let axis = common().find(|setting| setting.numbers().is_some()).or(common().next())?;
         let texts: Vec<&str> = (0..candidates.len()).filter_map(|index| axis.value(index)).collect();
         let distinct: IndexSet<&str> = texts.iter().copied().collect();
-        let numbers = numbers(axis);
+        let numbers = axis.numbers();
         let level = |(index, text): (usize, &&str)| {
             let position = distinct.get_index_of(text).unwrap_or(0) as f64;
             Level { x: numbers.as_ref().map_or(position, |all| all[index]), text: (*text).to_string() }
@@ -142,10 +142,6 @@ pub fn estimate(metric: &str, summary: &Summary) -> Estimate {
 fn distinct_levels(all: &[Level]) -> Vec<Level> {
     let by_text: IndexMap<&String, &Level> = all.iter().map(|level| (&level.text, level)).collect();
     by_text.into_values().cloned().collect()
-}
-
-fn numbers(setting: &Setting) -> Option<Vec<f64>> {
-    (0..setting.values.len()).map(|index| setting.number(index)).collect()
 }
 
 /// Returns the end of a setting's path, with the step that tells it from another setting.

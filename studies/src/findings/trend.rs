@@ -100,7 +100,8 @@ fn rise([from, to]: [&CurvePoint; 2]) -> f64 {
 /// Returns two neighbours that have most of a line's change between them, in at most a third of its length.
 fn main_step<'a>(curve: &Curve, line: &'a Line) -> Option<[&'a CurvePoint; 2]> {
     let whole = rise([line.points.first()?, line.points.last()?]);
-    let is_short = |[a, b]: [&CurvePoint; 2]| curve.position(b.level.x) - curve.position(a.level.x) < 0.34;
+    let position = curve.positions();
+    let is_short = |[a, b]: [&CurvePoint; 2]| position(b.level.x) - position(a.level.x) < 0.34;
     line.points
         .windows(2)
         .map(|pair| [&pair[0], &pair[1]])

@@ -124,6 +124,12 @@ impl Setting {
         self.quantity()?.parse(self.value(candidate)?)
     }
 
+    /// Returns the values of all candidates as numbers, if they have one unit.
+    pub(crate) fn numbers(&self) -> Option<Vec<f64>> {
+        let quantity = self.quantity()?;
+        (0..self.values.len()).map(|candidate| quantity.parse(self.value(candidate)?)).collect()
+    }
+
     /// Returns the unit that all values other than `None` have.
     #[must_use]
     pub fn quantity(&self) -> Option<Quantity> {

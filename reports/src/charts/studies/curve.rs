@@ -54,8 +54,9 @@ fn sheet(study: &Curves, curve: &Curve, lines: &[Line], name: &str, layout: Layo
     let rect = Rect::new(left, top, right - left, notes_top - 58.0 - top);
     let chart = Chart { rect, x: x_axis(curve, rect.w), y };
     chart.grid(&mut canvas);
+    let position = curve.positions();
     for ends in study.brackets.iter().filter(|_| curve.lines.len() == 1) {
-        let [from, to] = ends.map(|x| curve.position(x));
+        let [from, to] = ends.map(position);
         chart.bar(
             &mut canvas,
             [(from, chart.y.from), (to, chart.y.to)],
@@ -66,7 +67,7 @@ fn sheet(study: &Curves, curve: &Curve, lines: &[Line], name: &str, layout: Layo
     chart.y_axis(&mut canvas);
     for level in curve.empty_levels() {
         canvas.text(
-            chart.at_x(curve.position(level.x)),
+            chart.at_x(position(level.x)),
             top + 16.0,
             "no value",
             &SMALL.color(ALARM).middle().halo(),
@@ -76,7 +77,7 @@ fn sheet(study: &Curves, curve: &Curve, lines: &[Line], name: &str, layout: Layo
         // Lines stand a little apart, so that equal points do not hide each other.
         let shift = 5.0 * chart.pixel_size().0 * (index as f64 - (lines.len() - 1) as f64 / 2.0);
         let size = curve.unit().size;
-        let at = |point: &CurvePoint| (curve.position(point.level.x) + shift, point.estimate.mean() / size);
+        let at = |point: &CurvePoint| (position(point.level.x) + shift, point.estimate.mean() / size);
         if curve.spacing != Spacing::Names || lines.len() > 1 {
             chart.series(
                 &mut canvas,
@@ -190,8 +191,9 @@ fn x_axis(curve: &Curve, width: f64) -> Axis {
         _ => (curve.ticks(|label| (SMALL.width(label) + 30.0) / width), width, 0.04),
     };
     let labels: Vec<String> = levels.iter().map(|level| level.text.clone()).collect();
+    let position = curve.positions();
     let ticks =
-        levels.iter().map(|level| curve.position(level.x)).zip(fit_distinct(&labels, SMALL, room)).collect();
+        levels.iter().map(|level| position(level.x)).zip(fit_distinct(&labels, SMALL, room)).collect();
     let title = Some(curve.x_title()).filter(|title| LABEL.width(title) <= width);
     let title = title.unwrap_or_else(|| Curve { path: curve.setting.clone(), ..curve.clone() }.x_title());
     Axis { from: -padding, ticks, title, ..Axis::unlabelled(1.0 + padding) }
