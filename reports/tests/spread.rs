@@ -3,7 +3,8 @@
 use checks::metric::gossip::infection_curve::{Curve, SpreadKind};
 use reports::charts::gossip::infection::infection;
 use reports::charts::run_charts::run_pictures;
-use reports::data::{Distributions, Run};
+use reports::data::Run;
+use reports::data::distributions::Distributions;
 use sim_core::faults::FaultKind;
 use sim_core::records::{Injection, ProcessChange, ProcessEvent, Record};
 use sim_core::{Measure, Peer, Time};

@@ -10,8 +10,9 @@ pub mod comparison;
 #[cfg(feature = "pictures")]
 pub mod courses;
 pub mod curve;
+#[cfg(feature = "pictures")]
+pub mod distributions;
 pub mod estimate;
-pub mod histogram;
 pub(crate) mod infection_state;
 pub(crate) mod lanes;
 pub(crate) mod operations;
@@ -27,7 +28,6 @@ pub mod validation;
 pub mod violation_context;
 pub(crate) mod witness;
 
-use checks::metric::gossip::infection_curve::Curve;
 use checks::verdict::{Verdict, Witness};
 use sim_core::records::Record;
 
@@ -106,32 +106,4 @@ impl<'a> Run<'a> {
         }
         checks::verdict::worst(self.findings.iter().map(|finding| &finding.verdict))
     }
-}
-
-/// Input for the report on many runs of one scenario.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct Distributions {
-    pub scenario: String,
-    /// The seed of each run.
-    pub seeds: Vec<u64>,
-    /// The indexes of the runs that failed, ascending.
-    pub failed: Vec<usize>,
-    /// The failures of the first of those.
-    pub failures: Vec<Failure>,
-    /// The indexes of the runs without a verdict.
-    pub undecided: Vec<usize>,
-    pub metrics: Vec<histogram::Histogram>,
-    /// Infection curves (spread of an update across nodes), for the runs that have one.
-    pub curves: Vec<Curve>,
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Failure {
-    pub seed: u64,
-    /// Name of the failed check.
-    pub check: String,
-    /// One-line explanation.
-    pub detail: String,
-    /// Command that replays the run.
-    pub replay: String,
 }

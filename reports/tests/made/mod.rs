@@ -1,8 +1,8 @@
 //! Hand-built records and verdicts, for cases that a real run would not produce exactly.
 
 use checks::verdict::{Verdict, Witness, WitnessEdge};
-use reports::data::histogram::Histogram;
-use reports::data::{Distributions, Failure, Finding};
+use reports::data::Finding;
+use reports::data::distributions::{Distributions, Failure, Histogram};
 use sim_core::records::{NodeInfo, Record};
 use sim_core::{Answer, Call, Entry, Key, Measure, MicroOp, Operation, Outcome, Peer, Reason, Time, Value};
 

@@ -4,7 +4,7 @@
 use checks::metric::gossip::infection_curve::{Curve, SpreadKind};
 use sim_core::types::number::counted;
 
-use crate::data::Distributions;
+use crate::data::distributions::Distributions;
 use crate::draw::axis::Axis;
 use crate::draw::canvas::{Canvas, Paint, Rect};
 use crate::draw::chart::{Chart, Stroke};

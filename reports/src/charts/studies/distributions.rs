@@ -6,8 +6,7 @@
 use checks::stats::proportion::Proportion;
 use sim_core::types::number::counted;
 
-use crate::data::Distributions;
-use crate::data::histogram::Histogram;
+use crate::data::distributions::{Distributions, Histogram};
 use crate::draw::axis::Axis;
 use crate::draw::canvas::{Canvas, Paint, Rect};
 use crate::draw::chart::Chart;

@@ -1,5 +1,6 @@
-//! One metric's distribution over many runs, reduced to what its chart shows.
+//! Many runs of one scenario, reduced to what their charts show.
 
+use checks::metric::gossip::infection_curve::Curve;
 use checks::stats::summary::percentile;
 
 use crate::draw::axis::Axis;
@@ -8,7 +9,35 @@ use crate::draw::number::{fixed, unit_of};
 /// The values of failed runs count as one if they are nearer than this share of the axis, which is less than a pixel.
 const RESOLUTION: f64 = 1.0 / 4_000.0;
 
-/// All values are in `unit`.
+/// Input for the report on many runs of one scenario.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Distributions {
+    pub scenario: String,
+    /// The seed of each run.
+    pub seeds: Vec<u64>,
+    /// The indexes of the runs that failed, ascending.
+    pub failed: Vec<usize>,
+    /// The failures of the first of those.
+    pub failures: Vec<Failure>,
+    /// The indexes of the runs without a verdict.
+    pub undecided: Vec<usize>,
+    pub metrics: Vec<Histogram>,
+    /// Infection curves (spread of an update across nodes), for the runs that have one.
+    pub curves: Vec<Curve>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Failure {
+    pub seed: u64,
+    /// Name of the failed check.
+    pub check: String,
+    /// One-line explanation.
+    pub detail: String,
+    /// Command that replays the run.
+    pub replay: String,
+}
+
+/// One metric's distribution. All values are in `unit`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Histogram {
     /// The metric's name without its unit.
