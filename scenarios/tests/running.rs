@@ -237,3 +237,18 @@ fn an_effect_that_another_instance_repeats_is_counted() {
     let marks = run(&loaded, 1, &RunOptions::default()).record.marks;
     assert!(marks["effect"] > 20 && marks["effect"] == marks["effect repeated"], "{marks:?}");
 }
+
+/// The seeds span two batches of the campaign, and several blocks of the exploration's temporary file.
+#[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
+fn a_long_exploration_keeps_every_run_in_order() {
+    let loaded = load("raft/two-operations", &[]).unwrap_or_else(|error| panic!("{error}"));
+    let found = explore(&loaded, &Seeds::all(1..1_301), &mut Campaign::new(2, &(), &AtomicBool::new(false)));
+    assert!(found.runs.iter().map(|run| run.seed).eq(1..1_301));
+    for streamed in found.runs.iter().step_by(100) {
+        let alone = run(&loaded, streamed.seed, &RunOptions::default());
+        let summary = streamed.result.as_ref().expect("no panic");
+        assert_eq!((summary.fingerprint, &summary.metrics), (alone.record.fingerprint, &alone.metrics));
+    }
+    assert_eq!((found.metrics["operations"].runs, found.metrics["operations"].mean), (1_300, 2.0));
+}

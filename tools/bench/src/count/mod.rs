@@ -51,6 +51,9 @@ const LARGE_RUNS: [(&str, &str, &[&str]); 2] = [
     ("service/retry-storm, 1000 s", "service/retry-storm", &["run.duration=1000s"]),
 ];
 
+/// A campaign of short runs: name, library scenario and seeds.
+const CAMPAIGN: (&str, &str, u64) = ("explore --out, 20,000 runs", "raft/two-operations", 20_000);
+
 const WRITE: &str = "cd tools/bench && cargo run --release -- count --write";
 
 /// Prints each figure beside its baseline.
@@ -101,7 +104,7 @@ pub fn write(home: &Path, squall: &Binary) -> Result<(), String> {
     Ok(())
 }
 
-/// Measures the peak resident memory of each large run, in MiB.
+/// Measures the peak resident memory of each large run and of the campaign, in MiB.
 fn peak_memory(squall: &Binary) -> Result<Figures, String> {
     let measure = |(name, scenario, settings): (&str, &str, _)| {
         eprintln!("measuring {name} …");
@@ -113,5 +116,20 @@ fn peak_memory(squall: &Binary) -> Result<Figures, String> {
         }
         Ok((name.to_string(), usage.peak_kib as f64 / 1024.0))
     };
-    LARGE_RUNS.into_iter().map(measure).collect()
+    LARGE_RUNS.into_iter().map(measure).chain([campaign_memory(squall)]).collect()
+}
+
+fn campaign_memory(squall: &Binary) -> Result<(String, f64), String> {
+    let (name, scenario, seeds) = CAMPAIGN;
+    eprintln!("measuring {name} …");
+    let out = crate::repository().join("target/guard-campaign");
+    // Stored runs would be reused.
+    let _ = std::fs::remove_dir_all(&out);
+    let mut command =
+        squall.explore_command(&Scenario::library(crate::repository(), scenario), 1..1 + seeds, 1);
+    let finished = crate::child::run(command.arg("--out").arg(&out))?;
+    if !out.join("explore.json").exists() {
+        return Err(format!("{name}: {}", finished.complaint()));
+    }
+    Ok((name.to_string(), finished.usage.peak_kib as f64 / 1024.0))
 }
