@@ -21,7 +21,15 @@ struct Guarded {
     advice: &'static str,
 }
 
+/// Memory comes first. A child's peak is at least that of this process, which later reads the whole binary.
 const GUARDED: [Guarded; 3] = [
+    Guarded {
+        title: "peak memory, MiB",
+        baseline: "memory.json",
+        limit: 0.10,
+        measure: peak_memory,
+        advice: "profile the run with `valgrind --tool=massif`",
+    },
     Guarded {
         title: "machine code, KiB",
         baseline: "code_size.json",
@@ -35,13 +43,6 @@ const GUARDED: [Guarded; 3] = [
         limit: 0.03,
         measure: instructions::measure,
         advice: "profile the run with `valgrind --tool=callgrind`",
-    },
-    Guarded {
-        title: "peak memory, MiB",
-        baseline: "memory.json",
-        limit: 0.10,
-        measure: peak_memory,
-        advice: "profile the run with `valgrind --tool=massif`",
     },
 ];
 
