@@ -170,15 +170,7 @@ pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
         }
         budget.allows_more(found) && findings.nondeterminism.is_none() && !is_enough(found)
     };
-    let options = args.options(seed);
-    let (found, extent) = match args.exhaustive {
-        None => (hunt(&loaded, options, stop, &mut keep_going).map_err(cli_error)?, SearchScope::Sample),
-        Some(changes) => {
-            let Search { found, orders, is_complete, never_restarted } =
-                exhaustive::search(&loaded, options, changes, stop, &mut keep_going).map_err(cli_error)?;
-            (found, SearchScope::Near { changes, orders, is_complete, never_restarted })
-        }
-    };
+    let (found, extent) = search(args, &loaded, seed, stop, &mut keep_going).map_err(cli_error)?;
     budget.pause();
     findings.update(&found.bugs);
     drop(waiting);
@@ -211,6 +203,23 @@ pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
     findings.write_report(&report, args.command_to_repeat(&loaded, &found));
     print(args, seed, &report)?;
     Ok(ExitCode::from(u8::from(report.verdict() != "pass")))
+}
+
+/// Makes the random or the exhaustive search.
+fn search(
+    args: &HuntArgs,
+    loaded: &ValidScenario,
+    seed: u64,
+    stop: &AtomicBool,
+    keep_going: &mut dyn FnMut(&Hunt) -> bool,
+) -> Result<(Hunt, SearchScope), String> {
+    let options = args.options(seed);
+    let Some(changes) = args.exhaustive else {
+        return Ok((hunt(loaded, options, stop, keep_going)?, SearchScope::Sample));
+    };
+    let Search { found, orders, is_complete, never_restarted } =
+        exhaustive::search(loaded, options, changes, stop, keep_going)?;
+    Ok((found, SearchScope::Near { changes, orders, is_complete, never_restarted }))
 }
 
 fn print(args: &HuntArgs, seed: u64, report: &Report<'_>) -> Result<(), CliError> {
