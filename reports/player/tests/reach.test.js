@@ -120,3 +120,13 @@ test("a user's story keeps every name in parentheses", async () => {
   );
   await player.end();
 });
+
+test("on a phone, a long list of changes leaves most of the debugger's window free", async () => {
+  const set = Array.from({ length: 8 }, (_, index) => `set=network.link.loss%3D${index + 1}%25`);
+  const address = `${course.address}#scenario=raft/healthy&${set.join('&')}`;
+  const { page, end } = await openDebugger(address, { viewport: { width: 390, height: 664 } });
+  await page.waitForFunction(() => document.querySelectorAll('#p-made li').length === 8);
+  const { height } = await page.locator('#p-made').boundingBox();
+  assert.ok(height < 664 / 2.5, `${height} pixels`);
+  await end();
+});
